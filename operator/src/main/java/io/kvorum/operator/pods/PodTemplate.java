@@ -85,7 +85,7 @@ public final class PodTemplate {
         Objects.requireNonNullElse(pod.getMetadata().getAnnotations(), Map.<String, String>of());
     for (Scheme scheme : Scheme.values()) {
       if (wish(settings, scheme).equals(annotations.get(Labels.SPEC))) {
-        return hash(settings, scheme);
+        return settings.desired().templates().of(scheme);
       }
     }
     return annotations.getOrDefault(Labels.TEMPLATE, "");

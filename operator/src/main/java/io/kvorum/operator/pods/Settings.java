@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A cluster's spec with every default filled in: the only place that knows the defaults.
-public record Settings(Naming naming, String uid, StoreClusterSpec spec) {
+public final class Settings {
 
   static final String DEFAULT_REPOSITORY = "ghcr.io/kvorum/store";
   static final String DEFAULT_SIZE = "8Gi";
@@ -41,6 +41,19 @@ public record Settings(Naming naming, String uid, StoreClusterSpec spec) {
   private static final int DEFAULT_CRASH_LOOP_RESTARTS = 5;
   private static final Duration DEFAULT_REPLACE_AFTER = Duration.ofMinutes(2);
   private static final Duration DEFAULT_BETWEEN_REPLACEMENTS = Duration.ofMinutes(10);
+
+  private final Naming naming;
+  private final String uid;
+  private final StoreClusterSpec spec;
+
+  /// Made once, when first asked for: it takes two Pods to build and hash.
+  private @Nullable Desired desired;
+
+  public Settings(Naming naming, String uid, StoreClusterSpec spec) {
+    this.naming = naming;
+    this.uid = uid;
+    this.spec = spec;
+  }
 
   public static Settings of(StoreCluster cluster) {
     var metadata = cluster.getMetadata();
@@ -50,7 +63,27 @@ public record Settings(Naming naming, String uid, StoreClusterSpec spec) {
         cluster.getSpec());
   }
 
+  public Naming naming() {
+    return naming;
+  }
+
+  public String uid() {
+    return uid;
+  }
+
+  public StoreClusterSpec spec() {
+    return spec;
+  }
+
+  /// What the planner works towards.
   public Desired desired() {
+    if (desired == null) {
+      desired = derive();
+    }
+    return desired;
+  }
+
+  private Desired derive() {
     return new Desired(
         naming,
         replicas(),
