@@ -14,10 +14,13 @@ final class Housekeeping implements Controller {
   /// Kubernetes keeps events for an hour, too.
   private static final Duration EVENT_LIFE = Duration.ofHours(1);
 
+  private static final Duration BETWEEN_EXPIRIES = Duration.ofMinutes(1);
+
   private static final String BUDGETS = "poddisruptionbudgets.policy";
   private static final String VOLUME_PROTECTION = "kubernetes.io/pv-protection";
 
   private final Objects objects;
+  private Instant nextExpiry = Instant.MIN;
 
   Housekeeping(Objects objects) {
     this.objects = objects;
@@ -28,7 +31,10 @@ final class Housekeeping implements Controller {
     objects.all(BUDGETS).forEach(this::report);
     objects.all("persistentvolumes").forEach(this::release);
     objects.all("persistentvolumeclaims").forEach(this::reportLoss);
-    objects.all("events").forEach(this::expire);
+    if (Instant.now().isAfter(nextExpiry)) {
+      nextExpiry = Instant.now().plus(BETWEEN_EXPIRIES);
+      objects.all("events").forEach(this::expire);
+    }
     return NO_HURRY;
   }
 

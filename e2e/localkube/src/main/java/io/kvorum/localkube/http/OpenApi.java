@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /// The schemas of all resources as OpenAPI documents: version 2 in one piece, version 3 by group.
@@ -57,7 +58,12 @@ final class OpenApi {
     ObjectNode paths = index.putObject("paths");
     for (ResourceType type : catalogue.all()) {
       String path = groupPath(type);
-      String hash = Integer.toHexString(catalogue.in(type.group(), type.version()).hashCode());
+      // Built-in types have no source, and never change.
+      List<Integer> sources =
+          catalogue.in(type.group(), type.version()).stream()
+              .map(each -> Objects.hash(each.names(), each.schema().source()))
+              .toList();
+      String hash = Integer.toHexString(sources.hashCode());
       paths.putObject(path).put("serverRelativeURL", "/openapi/v3/" + path + "?hash=" + hash);
     }
     return index;
