@@ -25,9 +25,12 @@ public final class LogKeeper implements AutoCloseable {
   /// How long to wait for space on a full disk before the next segment is tried again.
   private static final long FULL_DISK_RETRY_SECONDS = 10;
 
-  /// How long the first spare segment waits for the member's start to be over, unless the log needs
-  /// it before: its zeroes would keep processor and disk busy.
+  /// How long the maintenance of a recovered log waits for the member's start to be over, unless
+  /// the log asks for it before.
   private static final long START_SECONDS = 5;
+
+  /// A new log has nothing to clear away, and an idle member never needs a spare segment's zeroes.
+  private static final long UNTIL_ASKED = Long.MAX_VALUE;
 
   private static final long STOP_TIMEOUT_MILLIS = 10_000;
 
@@ -46,18 +49,21 @@ public final class LogKeeper implements AutoCloseable {
       Path folder, LogOptions options, LogIdentity identity, LogPosition start) {
     long salt = new SecureRandom().nextLong();
     return new LogKeeper(
+        UNTIL_ASKED,
         wanted -> Log.create(new SegmentFolder(folder), options, identity, salt, start, wanted));
   }
 
   /// Opens the log; see `Log.open`.
   public static LogKeeper open(Path folder, LogOptions options, LogIdentity identity) {
-    return new LogKeeper(wanted -> Log.open(new SegmentFolder(folder), options, identity, wanted));
+    return new LogKeeper(
+        START_SECONDS, wanted -> Log.open(new SegmentFolder(folder), options, identity, wanted));
   }
 
-  private LogKeeper(Function<Runnable, Log> opening) {
+  private LogKeeper(long idleSeconds, Function<Runnable, Log> opening) {
     work = new Semaphore(0);
     log = opening.apply(work::release);
-    thread = Thread.ofPlatform().name("log-maintenance").daemon().unstarted(this::maintain);
+    thread =
+        Thread.ofPlatform().name("log-maintenance").daemon().unstarted(() -> maintain(idleSeconds));
     thread.start();
   }
 
@@ -65,9 +71,9 @@ public final class LogKeeper implements AutoCloseable {
     return log;
   }
 
-  private void maintain() {
+  private void maintain(long idleSeconds) {
     try {
-      awaitWork(START_SECONDS);
+      awaitWork(idleSeconds);
       while (!stopping) {
         maintainOnce();
         work.acquireUninterruptibly();
