@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.testkit.Effort;
+import io.kvorum.testkit.Program;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -42,6 +43,7 @@ class CompareCommandTest {
   @TempDir Path folder;
 
   private JsonNode compare(String... arguments) throws Exception {
+    Program.needs("etcd", "etcdctl");
     Logging.quiet();
     var all = new ArrayList<>(SHORT);
     all.addAll(List.of(arguments));

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
 /// differs among current versions: since 1.34 a deletion names the namespace.
 final class KubectlScript implements Golden.Interpreter {
 
-  private static final Duration BOUND = Duration.ofSeconds(60);
+  private static final Duration BOUND = Duration.ofMinutes(2);
 
   private final Path kubectl;
   private final Path kubeconfig;

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
+import org.opentest4j.TestAbortedException;
 
 /// Waits for a condition of the outside world, within a bound, and says what did not come true.
 ///
@@ -12,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 public final class Await {
 
   private static final Duration PAUSE = Duration.ofMillis(20);
+
+  /// Pauses grow with the wait: asking takes the processor from what is waited for.
+  private static final Duration LONGEST_PAUSE = Duration.ofMillis(400);
 
   private Await() {}
 
@@ -24,7 +28,8 @@ public final class Await {
   /// As above, for a question whose answer costs so much that it is asked only after each pause.
   public static void until(
       String what, Duration bound, Duration pause, Callable<Boolean> condition) {
-    long end = System.nanoTime() + bound.toNanos();
+    long begin = System.nanoTime();
+    long end = begin + bound.toNanos();
     @Nullable Exception last = null;
     do {
       try {
@@ -32,10 +37,13 @@ public final class Await {
           return;
         }
         last = null;
+      } catch (TestAbortedException leftOut) {
+        throw leftOut;
       } catch (Exception e) {
         last = e;
       }
-      LockSupport.parkNanos(pause.toNanos());
+      long grown = Math.min((System.nanoTime() - begin) / 10, LONGEST_PAUSE.toNanos());
+      LockSupport.parkNanos(Math.max(pause.toNanos(), grown));
     } while (System.nanoTime() < end && !Thread.currentThread().isInterrupted());
     throw new AssertionError("not within " + bound.toMillis() + " ms: " + what, last);
   }

@@ -83,6 +83,12 @@ public final class Certificates {
     sign(name, "ca", alternativeNames, "30");
   }
 
+  /// As `issue`, with the key that `openssl genpkey` makes of these options.
+  public void issueWithKey(String name, String alternativeNames, String options) throws Exception {
+    openssl(("genpkey -out " + name + ".key " + options).split(" ", -1));
+    sign(name, "ca", alternativeNames, "30");
+  }
+
   /// The key once more, as PKCS #8.
   public void rewriteKey(String name, String newName) {
     openssl("pkcs8", "-topk8", "-nocrypt", "-in", name + ".key", "-out", newName + ".key");

@@ -8,7 +8,7 @@ public final class EtcdServer implements AutoCloseable {
 
   private static final int CLIENT_PORT = 2379;
   private static final int PEER_PORT = 2380;
-  private static final Duration START_BOUND = Duration.ofSeconds(60);
+  private static final Duration START_BOUND = Duration.ofMinutes(2);
 
   private final String endpoint;
   private final Program program;

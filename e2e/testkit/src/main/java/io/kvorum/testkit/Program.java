@@ -35,7 +35,11 @@ public final class Program implements AutoCloseable {
   /// Output beyond this is dropped from the front: a test that needs more reads it as it comes.
   private static final int CAPTURED_BYTES_MAX = 64 << 20;
 
-  private static final Duration STOP_BOUND = Duration.ofSeconds(10);
+  private static final Duration STOP_BOUND = Duration.ofMinutes(2);
+
+  /// How long the output of a program that ended is waited for: a child may hold the pipe open.
+  private static final Duration LAST_OUTPUT = Duration.ofSeconds(10);
+
   private static final Set<Process> running = ConcurrentHashMap.newKeySet();
 
   static {
@@ -82,6 +86,13 @@ public final class Program implements AutoCloseable {
     public Launch environment(String name, String value) {
       environment.put(name, value);
       return this;
+    }
+
+    /// Has etcdctl, or our client, wait for as long as a loaded machine may need: for calls that
+    /// must get an answer. The flags for the same may not be given beside it.
+    public Launch patient() {
+      return environment("ETCDCTL_COMMAND_TIMEOUT", "100s")
+          .environment("ETCDCTL_DIAL_TIMEOUT", "100s");
     }
 
     /// Sets the working folder.
@@ -163,19 +174,31 @@ public final class Program implements AutoCloseable {
   public static void needs(String... programs) {
     for (String program : programs) {
       if (isMissing(program)) {
-        String reason = program + " is not on the PATH";
-        if ("true".equals(System.getenv("CI"))) {
-          throw new AssertionError(reason);
-        }
-        throw new TestAbortedException(reason);
+        leaveOut(program + " is not on the PATH");
       }
     }
+  }
+
+  /// Ends a test that this machine cannot run: it is left out, or with `CI=true` it fails.
+  public static void leaveOut(String reason) {
+    if ("true".equals(System.getenv("CI"))) {
+      throw new AssertionError(reason);
+    }
+    throw new TestAbortedException(reason);
   }
 
   private static boolean isMissing(String program) {
     return !program.contains("/")
         && Stream.of(System.getenv("PATH").split(":"))
             .noneMatch(folder -> Files.isExecutable(Path.of(folder, program)));
+  }
+
+  /// A program of ours as users start it, with the JVM flags and start-up caches that are shipped.
+  /// The launcher becomes the program: its signals and exit code are the program's.
+  public static Launch kvorum(String... arguments) {
+    return command(ProjectRoot.find().resolve("kvorum").toString())
+        .with(arguments)
+        .environment("KVORUM_BUILD", "skip");
   }
 
   /// The `java` that runs this test.
@@ -306,7 +329,7 @@ public final class Program implements AutoCloseable {
 
   /// Any other signal by its name, as `INT` or `STOP`.
   public void signal(String signal) {
-    Result sent = command("kill", "-" + signal, Long.toString(pid())).run(Duration.ofSeconds(5));
+    Result sent = command("kill", "-" + signal, Long.toString(pid())).run(Duration.ofMinutes(2));
     if (sent.exitCode() != 0 && process.isAlive()) {
       throw new AssertionError("kill -" + signal + " " + name + ": " + sent.errors());
     }
@@ -376,7 +399,7 @@ public final class Program implements AutoCloseable {
     }
 
     void awaitEnd() throws InterruptedException {
-      thread.join(STOP_BOUND.toMillis());
+      thread.join(LAST_OUTPUT.toMillis());
     }
   }
 }

@@ -2,6 +2,7 @@ package io.kvorum.testkit;
 
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
+import org.opentest4j.TestAbortedException;
 
 /// Runs a property over many seeds and names the seed that breaks it.
 ///
@@ -10,7 +11,7 @@ import java.util.random.RandomGenerator;
 public final class Seeds {
 
   /// How many times as many seeds a long run has.
-  private static final int LONG_FACTOR = 4;
+  private static final int LONG_FACTOR = 5;
 
   /// A run that is a function of its random numbers alone.
   @FunctionalInterface
@@ -54,6 +55,8 @@ public final class Seeds {
   private static void runOne(long seed, SeededRun run) {
     try {
       run.with(seed, new SplittableRandom(seed));
+    } catch (TestAbortedException leftOut) {
+      throw leftOut;
     } catch (Exception | Error e) {
       throw new AssertionError("seed " + seed + " fails; -Dseed=" + seed + " replays it", e);
     }

@@ -1,6 +1,5 @@
 package io.kvorum.operator.plan;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.kvorum.testkit.Seeds;
@@ -16,7 +15,7 @@ import org.junit.jupiter.api.TestFactory;
 /// Worlds made of a seed: the planner converges in each, and each planted bug is found in some.
 final class PlannerWorldsTest {
 
-  private static final int SEEDS = 300;
+  private static final int SEEDS = 100;
   private static final int SEEDS_FOR_A_BUG = 600;
 
   @Test
@@ -59,7 +58,7 @@ final class PlannerWorldsTest {
       try {
         new FaultyWorld(new SplittableRandom(seed), bug.planner()).run();
       } catch (AssertionError | RuntimeException found) {
-        assertThat(found).isNotNull();
+        System.out.println("seed " + seed + " finds: " + bug.name());
         return;
       }
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Pods as real processes, from their start to their end.
 final class KubeletTest {
 
-  private static final Duration BOUND = Duration.ofSeconds(60);
+  private static final Duration BOUND = Duration.ofMinutes(2);
 
   private final Path folder;
   private final MemoryCluster cluster = new MemoryCluster();

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.fail;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.Product;
-import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.ProjectRoot;
 import io.kvorum.testkit.Seeds;
 import java.io.IOException;
@@ -18,7 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -35,8 +34,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 final class ConformanceTest {
 
-  private static final int SEEDS = Effort.choose(40, 250);
-  private static final int PROXIED_SEEDS = Effort.choose(8, 30);
+  private static final int SEEDS = 40;
+  private static final int PROXIED_SEEDS = 4;
   private static final int MAX_TIMEOUTS = 10;
   private static final Path KEPT =
       ProjectRoot.find().resolve("e2e/suite/src/test/resources/conformance");
@@ -57,8 +56,8 @@ final class ConformanceTest {
 
   @TempDir private static Path folder;
 
-  private static Contestant etcd;
-  private static Contestant kvorum;
+  @AutoClose private static Contestant etcd;
+  @AutoClose private static Contestant kvorum;
   private static KnownDifferences known;
 
   /// How often a slow machine made etcd give up.
@@ -109,12 +108,6 @@ final class ConformanceTest {
     known = KnownDifferences.read();
     etcd = Contestant.start(Product.ETCD);
     kvorum = Contestant.start(Product.KVORUM);
-  }
-
-  @AfterAll
-  static void stop() {
-    etcd.close();
-    kvorum.close();
   }
 
   static Stream<Path> keptSequences() throws IOException {

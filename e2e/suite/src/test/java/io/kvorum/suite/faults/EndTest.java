@@ -26,7 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class EndTest {
 
   private static final List<Cause> CAUSES = List.of(Cause.values());
-  private static final int ROUNDS = Effort.choose(CAUSES.size(), 1_000);
+  private static final int ROUNDS =
+      Effort.wanted() == Effort.SOAK ? 1_000 : Effort.choose(CAUSES.size(), 20);
   private static final int CLIENTS = 8;
   private static final int WRITES_PER_ROUND = 50;
   private static final int METRICS_PORT = 2381;
@@ -47,7 +48,8 @@ final class EndTest {
     try (var cluster = new MemberCluster(Product.KVORUM, folder, 1).start()) {
       MemberProcess member = cluster.member(0);
       List<String> endpoints = List.of(member.endpoint());
-      Workload load = Workload.start(CLIENTS, "end/", () -> endpoints);
+      Workload load =
+          Workload.start(CLIENTS, "end/", Duration.ofMillis(Effort.choose(30, 0)), () -> endpoints);
       for (int round = 0; round < ROUNDS; round++) {
         long wanted = load.acknowledged() + WRITES_PER_ROUND;
         Await.until("writes", BOUND, () -> load.acknowledged() >= wanted);

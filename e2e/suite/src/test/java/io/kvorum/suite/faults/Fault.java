@@ -151,7 +151,7 @@ sealed interface Fault {
     static void fill(Program program) {
       Program.Result limited =
           Program.command("prlimit", "--pid", Long.toString(program.pid()), "--fsize=0:")
-              .run(Duration.ofSeconds(10));
+              .run(Duration.ofMinutes(2));
       assertThat(limited.exitCode()).as(limited.errors()).isZero();
     }
   }

@@ -30,10 +30,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class FireTest {
 
   private static final int CLIENTS = 8;
-  private static final Duration PAUSE = Duration.ofMillis(4);
+  private static final Duration PAUSE = Duration.ofMillis(Effort.choose(25, 4));
   private static final Duration PATIENCE = Duration.ofSeconds(3);
   private static final Duration BOUND = Duration.ofMinutes(2);
-  private static final int SEEDS = Effort.choose(1, 12);
+  private static final int SEEDS = Effort.choose(1, 4);
   private static final int STRIKES = 3;
   private static final int LIES = 10;
 

@@ -40,6 +40,7 @@ final class HttpDocumentTest {
 
   @Test
   void commandsOfThePage_printWhatItSays() throws IOException {
+    Program.needs("curl");
     List<Shown> all = shown();
     assertThat(all).hasSizeGreaterThan(20);
     try (var member = new MemberCluster(Product.KVORUM, folder, 1).start()) {

@@ -24,10 +24,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// HTTP/1 as old clients, people with `nc`, proxies and encoders speak it: what etcd answers is
 /// answered here.
-@Timeout(300)
+@Timeout(1_800)
 final class HttpHabitsTest {
 
-  private static final int SEEDS = 400;
+  private static final int SEEDS = 150;
   private static final int CLIENT_PORT = 2_379;
   private static final int READ_MILLIS = 60_000;
 

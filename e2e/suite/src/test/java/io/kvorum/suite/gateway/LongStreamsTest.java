@@ -60,7 +60,7 @@ final class LongStreamsTest {
     }
     String url = "http://" + member.endpoints() + "/v3/maintenance/snapshot";
     Program.Result result =
-        Program.command("curl", "-sS", "--max-time", "50", "-d", "{}", url).run(BOUND);
+        Program.command("curl", "-sS", "--max-time", "100", "-d", "{}", url).run(BOUND);
     assertThat(result.exitCode()).as(result.errors()).isZero();
     var backup = new ByteArrayOutputStream();
     for (String line : result.output().split("\n", -1)) {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class Workload {
 
   private static final int OPERATIONS_PER_VISIT = 50;
-  private static final long PAUSE_AFTER_FAILURE_NANOS = 50_000_000;
+  private static final long PAUSE_AFTER_FAILURE_NANOS = 150_000_000;
   private static final long POLL_MILLIS = 1_000;
   private static final Duration BOUND = Duration.ofMinutes(2);
 

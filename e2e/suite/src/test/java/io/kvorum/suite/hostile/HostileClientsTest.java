@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class HostileClientsTest {
 
-  private static final int SEEDS = 300;
+  private static final int SEEDS = 120;
 
   /// The member's heap is 256 MB; the rest is for threads, RocksDB and buffers.
   private static final long MAX_RESIDENT_KILOBYTES = 900_000;

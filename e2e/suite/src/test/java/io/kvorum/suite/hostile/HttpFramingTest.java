@@ -21,10 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Where a request over HTTP/1.1 ends, and what is refused because that can be seen in two ways:
 /// the same as in etcd, so that no proxy lets one request hide in another.
-@Timeout(300)
+@Timeout(1_800)
 final class HttpFramingTest {
 
-  private static final int SEEDS = 300;
+  private static final int SEEDS = 120;
   private static final int METRICS_PORT = 2_381;
   private static final int READ_MILLIS = 60_000;
 

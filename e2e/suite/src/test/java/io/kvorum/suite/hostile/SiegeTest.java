@@ -153,6 +153,7 @@ final class SiegeTest {
       for (List<String> call : CALLS) {
         Program.Result result =
             Program.command("etcdctl", "--endpoints=" + address + ":" + MemberProcess.CLIENT_PORT)
+                .patient()
                 .with(call.toArray(String[]::new))
                 .run(BOUND);
         assertThat(result.exitCode()).as(result.errors()).isZero();
@@ -254,7 +255,8 @@ final class SiegeTest {
       arguments.add(scheme + "://" + host + ":" + MemberProcess.PEER_PORT);
       arguments.add("http://" + host + ":" + MemberProcess.METRICS_PORT);
     }
-    return Program.java("-cp", System.getProperty("java.class.path"), HostileClient.class.getName())
+    return Program.java("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
+        .with("-cp", System.getProperty("java.class.path"), HostileClient.class.getName())
         .with(arguments.toArray(String[]::new))
         .start();
   }

@@ -270,7 +270,7 @@ final class KubeShapesTest {
             .setKey(Registry.bytes(prefix))
             .setRangeEnd(Registry.endOf(prefix))
             .build();
-    var kv = KVGrpc.newBlockingStub(registry.channel()).withDeadlineAfter(30, TimeUnit.SECONDS);
+    var kv = KVGrpc.newBlockingStub(registry.channel()).withDeadlineAfter(2, TimeUnit.MINUTES);
     if (product == Product.ETCD) {
       assertThatThrownBy(() -> kv.rangeStream(request).next())
           .isInstanceOfSatisfying(

@@ -13,13 +13,17 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceAccessMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /// Certificates come, change and are wrong while a cluster lives.
+@ResourceLock(value = SharedKubernetes.NODES, mode = ResourceAccessMode.READ)
+@ExtendWith(SharedKubernetes.class)
 final class CertificatesTest {
 
   private static final Duration BOUND = TrialCluster.SETTLES;
@@ -33,20 +37,15 @@ final class CertificatesTest {
   private static Certificates certificates;
 
   @BeforeAll
-  static void start(@TempDir Path folder) throws Exception {
+  static void start(LocalKubernetes shared, @TempDir Path folder) throws Exception {
     certificates = new Certificates(Files.createDirectory(folder.resolve("certificates")));
     certificates.authority("other");
-    kubernetes = new LocalKubernetes(folder.resolve("state"), false);
-  }
-
-  @AfterAll
-  static void stop() {
-    kubernetes.close();
+    kubernetes = shared;
   }
 
   @AfterEach
   void deleteClusters() {
-    kubernetes.kubectl("delete", "kvc", "--all");
+    kubernetes.kubectl("delete", "kvc", "plain", "--ignore-not-found");
   }
 
   /// Applies a Secret with a certificate for all members of a cluster, signed by the authority.

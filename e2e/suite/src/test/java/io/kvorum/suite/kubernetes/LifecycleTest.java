@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The main job: a cluster is applied, used, scaled, hurt and healed while clients write through
 /// all its members; nothing acknowledged is lost and every answer is explained by one order.
+@Order(2) // It takes minutes: no run shall end with it alone.
 final class LifecycleTest {
 
   private static final String MANIFEST =

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Http;
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
@@ -30,7 +29,7 @@ final class LocalKubernetes implements AutoCloseable {
   private static final Duration COMMAND_BOUND = Duration.ofMinutes(1);
 
   /// A question passes through three processes, which members that start need the processor more.
-  private static final Duration BETWEEN_QUESTIONS = Duration.ofMillis(100);
+  private static final Duration BETWEEN_QUESTIONS = Duration.ofMillis(150);
 
   private static final String OPERATOR_NAMESPACE = "kvorum-system";
   private static final String CLIENT_PORT = ":2379";
@@ -40,12 +39,12 @@ final class LocalKubernetes implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final Path stateFolder;
-  private final String launcher = ProjectRoot.find().resolve("kvorum").toString();
   private @Nullable Program proxy;
   private String proxied = "";
 
   /// Starts it and waits until its sample cluster, if wanted, is available.
   LocalKubernetes(Path stateFolder, boolean sample) {
+    Program.needs("kubectl");
     this.stateFolder = stateFolder;
     up(sample);
   }
@@ -61,16 +60,13 @@ final class LocalKubernetes implements AutoCloseable {
 
   /// `up` on this folder, to be started.
   Program.Launch up(String... flags) {
-    return Program.command(launcher, "up", "--port", "0", "--state-dir", stateFolder.toString())
-        .with(flags)
-        .environment("KVORUM_BUILD", "skip");
+    return Program.kvorum("up", "--port", "0", "--state-dir", stateFolder.toString()).with(flags);
   }
 
   /// `down` on this folder.
   Program.Result down(String... flags) {
-    return Program.command(launcher, "down", "--state-dir", stateFolder.toString())
+    return Program.kvorum("down", "--state-dir", stateFolder.toString())
         .with(flags)
-        .environment("KVORUM_BUILD", "skip")
         .run(COMMAND_BOUND);
   }
 

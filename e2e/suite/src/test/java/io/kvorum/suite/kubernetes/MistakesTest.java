@@ -4,38 +4,35 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.suite.history.StoreClient;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /// What people do to their clusters with kubectl and did not mean: the data stays, the status says
 /// what is wrong, and whoever takes the edit back has the cluster they had.
+@Order(1) // It takes minutes: no run shall end with it alone.
+@ResourceLock(SharedKubernetes.NODES)
+@ExtendWith(SharedKubernetes.class)
 final class MistakesTest {
 
-  private static final Duration BOUND = Duration.ofMinutes(2);
+  private static final Duration BOUND = TrialCluster.SETTLES;
 
   @SuppressWarnings("NullAway.Init") // Started before the first test.
   private static LocalKubernetes kubernetes;
 
   @BeforeAll
-  static void start(@TempDir Path folder) {
-    kubernetes = new LocalKubernetes(folder.resolve("state"), false);
+  static void start(LocalKubernetes shared) {
+    kubernetes = shared;
   }
 
-  @AfterAll
-  static void stop() {
-    kubernetes.close();
-  }
-
-  /// Members that nobody looks at any more would keep the processor from the next ones.
   @AfterEach
   void deleteClusters() {
-    kubernetes.kubectl("delete", "kvc", "--all");
+    kubernetes.kubectl("delete", "kvc", "--all", "--ignore-not-found");
   }
 
   // ---- what they type

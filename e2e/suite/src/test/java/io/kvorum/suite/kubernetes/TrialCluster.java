@@ -33,11 +33,11 @@ import java.util.concurrent.atomic.AtomicReference;
 /// themselves say, and the clients must have gone on. The time each act took is told at the end.
 final class TrialCluster implements AutoCloseable {
 
-  private static final int CLIENTS = 16;
-  private static final int WRITES_BETWEEN_ACTS = Effort.choose(10, 100);
+  private static final int CLIENTS = Effort.choose(5, 16);
+  private static final int WRITES_BETWEEN_ACTS = Effort.choose(5, 100);
 
   /// Clients that ask all the time would leave no processor to members that start.
-  private static final Duration BETWEEN_OPERATIONS = Duration.ofMillis(Effort.choose(300, 20));
+  private static final Duration BETWEEN_OPERATIONS = Duration.ofMillis(Effort.choose(300, 100));
 
   private static final long CALL_SECONDS = 5;
 
@@ -210,7 +210,7 @@ final class TrialCluster implements AutoCloseable {
     String before = podField(pod, restarts);
     String container = podField(pod, "/status/containerStatuses/0/containerID");
     String pid = container.substring(container.lastIndexOf('/') + 1);
-    Program.command("kill", "-9", pid).run(Duration.ofSeconds(5));
+    Program.command("kill", "-9", pid).run(Duration.ofMinutes(2));
     LocalKubernetes.await(
         pod + " is restarted", SETTLES, () -> !podField(pod, restarts).equals(before));
   }

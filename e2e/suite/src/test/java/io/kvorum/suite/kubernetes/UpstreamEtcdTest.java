@@ -2,12 +2,17 @@ package io.kvorum.suite.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Path;
+import io.kvorum.testkit.Program;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.ResourceAccessMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /// The same operator with members of upstream etcd 3.4: nothing it does depends on what only our
 /// own members offer.
+@ResourceLock(value = SharedKubernetes.NODES, mode = ResourceAccessMode.READ)
+@ExtendWith(SharedKubernetes.class)
 final class UpstreamEtcdTest {
 
   private static final String MANIFEST =
@@ -26,10 +31,16 @@ final class UpstreamEtcdTest {
           size: 1Gi
       """;
 
+  @AfterEach
+  void deleteClusters(LocalKubernetes kubernetes) {
+    kubernetes.kubectl("delete", "kvc", "upstream", "--ignore-not-found");
+  }
+
   @Test
-  void upstreamCluster_underLoad_isFormedScaledAndHealed(@TempDir Path folder) throws Exception {
-    try (var kubernetes = new LocalKubernetes(folder.resolve("state"), false);
-        var cluster = new TrialCluster(kubernetes, "upstream", 1, MANIFEST)) {
+  void upstreamCluster_underLoad_isFormedScaledAndHealed(LocalKubernetes kubernetes)
+      throws Exception {
+    Program.needs("etcd");
+    try (var cluster = new TrialCluster(kubernetes, "upstream", 1, MANIFEST)) {
       cluster.act("scale 1 to 3", 3, () -> cluster.scale(3));
       assertThat(cluster.members()).containsExactly("upstream-1", "upstream-2", "upstream-3");
       cluster.act("kill -9 the leader", 3, () -> cluster.killProcess(cluster.leader()));

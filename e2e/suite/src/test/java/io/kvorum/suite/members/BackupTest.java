@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -186,12 +185,11 @@ final class BackupTest {
 
   /// `hashkv` says of the file what the member said that it comes from.
   private static void assertHashes(Path backup, StoreContents.Read saved) {
-    Path launcher = ProjectRoot.find().resolve("kvorum");
     saved
         .hashes()
         .forEach((revision, hash) -> {
           Program.Result result =
-              Program.command(launcher.toString(), "ctl", "hashkv", backup.toString())
+              Program.kvorum("ctl", "hashkv", backup.toString())
                   .with("--rev=" + revision)
                   .run(BOUND);
           assertThat(result.output())

@@ -36,7 +36,7 @@ final class BusyStore implements AutoCloseable {
   private static final int LEASES = 20;
 
   /// Writers leave some of a small machine to those who are tested.
-  private static final Duration PACE = Duration.ofMillis(3);
+  private static final Duration PACE = Duration.ofMillis(Effort.choose(20, 3));
 
   private static final long FIRST_LEASE = 0x1000;
   private static final long PASSING_LEASE = 0x2000;

@@ -40,6 +40,7 @@ final class ByHandTest {
       MemberProcess fourth = join(cluster);
       Program.Result read =
           Program.command("etcdctl", "--endpoints=" + fourth.endpoint(), "get", "before")
+              .patient()
               .run(BOUND);
       assertThat(read.output()).isEqualTo("before\nthe fourth\n");
       assertThat(cluster.succeed("member", "list")).contains(", started, infra3, ");

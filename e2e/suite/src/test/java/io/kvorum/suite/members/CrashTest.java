@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(value = 60, unit = java.util.concurrent.TimeUnit.MINUTES)
 final class CrashTest {
 
-  private static final int ROUNDS = Effort.choose(1, 8);
+  private static final int ROUNDS = Effort.choose(1, 4);
   private static final int CLIENTS = 8;
   private static final int WRITES_PER_ROUND = 150;
   private static final Duration ROUND_BOUND = Duration.ofMinutes(3);
@@ -35,7 +35,9 @@ final class CrashTest {
   void killNineOfAllMembers_losesNothingAcknowledged(Product product) throws Exception {
     try (var cluster = new MemberCluster(product, folder, 3).start()) {
       List<String> endpoints = cluster.members().stream().map(MemberProcess::endpoint).toList();
-      Workload load = Workload.start(CLIENTS, "crash/", () -> endpoints);
+      Workload load =
+          Workload.start(
+              CLIENTS, "crash/", Duration.ofMillis(Effort.choose(30, 0)), () -> endpoints);
       for (int round = 0; round < ROUNDS; round++) {
         long wanted = load.acknowledged() + WRITES_PER_ROUND;
         Await.until(

@@ -137,6 +137,7 @@ final class DiscoveryTest {
   private static String etcdctl(MemberProcess member, String... words) {
     Program.Result result =
         Program.command(List.of("etcdctl", "--endpoints=" + member.endpoint()))
+            .patient()
             .with(words)
             .run(BOUND);
     assertThat(result.exitCode()).as(result.errors()).isZero();

@@ -59,7 +59,9 @@ final class DnsDiscoveryTest {
 
       proxyAndGateway_findThem(dns);
 
-      Program.Result careful = ctl(dns, "get", "foo", "--insecure-discovery=false");
+      Program.Result careful =
+          launch(dns, "get", "foo", "--insecure-discovery=false", "--command-timeout=1s")
+              .run(BOUND);
       assertThat(careful.errors())
           .contains("ignoring discovered insecure endpoint \"http://infra0.example.com:2379\"");
       Program.Result lost = ctl(dns, "get", "foo", "--discovery-srv-name=blue");
@@ -95,6 +97,7 @@ final class DnsDiscoveryTest {
         relay.awaitLine(endpoint, BOUND);
         assertThat(
                 Program.command("etcdctl", "--endpoints=" + endpoint, "get", "foo")
+                    .patient()
                     .environment("ETCDCTL_API", "3")
                     .run(BOUND)
                     .output())
@@ -147,10 +150,13 @@ final class DnsDiscoveryTest {
   }
 
   private Program.Result ctl(NameServer dns, String... words) {
+    return launch(dns, words).patient().run(BOUND);
+  }
+
+  private Program.Launch launch(NameServer dns, String... words) {
     return dns.known(Product.ctl())
         .in(folder)
         .with("--discovery-srv=" + NameServer.DOMAIN)
-        .with(words)
-        .run(BOUND);
+        .with(words);
   }
 }

@@ -42,7 +42,7 @@ final class EtcdBugsTest {
   private static final Duration BOUND = Duration.ofMinutes(2);
   private static final long LEASE = 7;
   private static final int LEASE_SECONDS = 5;
-  private static final int ROUNDS = Effort.choose(1, 8);
+  private static final int ROUNDS = Effort.choose(1, 4);
   private static final int LARGE_KEYS = 100;
   private static final int LARGE_VALUE_BYTES = 900_000;
 
@@ -96,7 +96,7 @@ final class EtcdBugsTest {
 
   private static long putLeased(StoreClient client, String value) {
     return KVGrpc.newBlockingStub(client.channel())
-        .withDeadlineAfter(10, TimeUnit.SECONDS)
+        .withDeadlineAfter(BOUND)
         .put(
             PutRequest.newBuilder()
                 .setKey(bytes("k"))

@@ -67,6 +67,6 @@ final class HabitsTest {
   }
 
   private static String output(String... command) {
-    return Program.command(command).run(BOUND).output();
+    return Program.command(command).patient().run(BOUND).output();
   }
 }

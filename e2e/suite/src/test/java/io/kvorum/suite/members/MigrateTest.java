@@ -3,6 +3,7 @@ package io.kvorum.suite.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,7 +14,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -27,10 +28,10 @@ import org.junit.jupiter.api.io.TempDir;
 final class MigrateTest {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
-  private static final int CHANGES_WANTED = 500;
+  private static final int CHANGES_WANTED = Effort.choose(100, 500);
 
   private Path folder = Path.of("");
-  private @Nullable MemberCluster source;
+  @AutoClose private @Nullable MemberCluster source;
 
   @BeforeAll
   void fill(@TempDir Path folder) throws Exception {
@@ -39,11 +40,6 @@ final class MigrateTest {
     try (var busy = new BusyStore(etcd().member(0).endpoint(), 0)) {
       busy.fill();
     }
-  }
-
-  @AfterAll
-  void stop() {
-    etcd().close();
   }
 
   private MemberCluster etcd() {
@@ -270,6 +266,6 @@ final class MigrateTest {
   }
 
   private static Program.Launch ctl(String... words) {
-    return Product.ctl().with(words);
+    return Product.ctl().patient().with(words);
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.history.Workload;
 import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class MoveTest {
 
   private static final int CLIENTS = 4;
-  private static final int WRITES_BETWEEN = 100;
-  private static final Duration PACE = Duration.ofMillis(5);
+  private static final int WRITES_BETWEEN = Effort.choose(30, 100);
+  private static final Duration PACE = Duration.ofMillis(Effort.choose(100, 5));
   private static final Duration BOUND = Duration.ofMinutes(2);
 
   @TempDir private Path folder;

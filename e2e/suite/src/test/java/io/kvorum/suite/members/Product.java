@@ -1,7 +1,6 @@
 package io.kvorum.suite.members;
 
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.ProjectRoot;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -29,20 +28,13 @@ public enum Product {
   public Program.Launch member() {
     return switch (this) {
       case ETCD -> Program.command("etcd");
-      case KVORUM -> kvorum("node");
+      case KVORUM -> Program.kvorum("node");
     };
   }
 
   /// Our client without its words.
   static Program.Launch ctl() {
-    return kvorum("ctl");
-  }
-
-  /// A program of ours as users start it, with the JVM flags and start-up caches that are shipped.
-  /// The launcher becomes the program: its signals and exit code are the program's.
-  private static Program.Launch kvorum(String name) {
-    return Program.command(ProjectRoot.find().resolve("kvorum").toString(), name)
-        .environment("KVORUM_BUILD", "skip");
+    return Program.kvorum("ctl");
   }
 
   /// Exit codes by which a removed member may stop.

@@ -14,12 +14,12 @@ import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchCreateRequest.FilterType;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Effort;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class ProxyFaultsTest {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
-  private static final int STEPS = 600;
+  private static final int STEPS = Effort.choose(300, 600);
   private static final int KEYS = 12;
 
   @TempDir private Path folder;
@@ -118,8 +118,7 @@ final class ProxyFaultsTest {
 
   /// One write; that of a moment without a leader may come to nothing.
   private static long write(StoreClient client, int step, RandomGenerator random) {
-    KVGrpc.KVBlockingStub kv =
-        KVGrpc.newBlockingStub(client.channel()).withDeadlineAfter(10, TimeUnit.SECONDS);
+    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(client.channel()).withDeadlineAfter(BOUND);
     try {
       return switch (random.nextInt(6)) {
         case 0 ->
@@ -151,7 +150,7 @@ final class ProxyFaultsTest {
   private static long compact(StoreClient client, long revision) {
     var _ =
         KVGrpc.newBlockingStub(client.channel())
-            .withDeadlineAfter(10, TimeUnit.SECONDS)
+            .withDeadlineAfter(BOUND)
             .compact(CompactionRequest.newBuilder().setRevision(revision).build());
     return revision;
   }

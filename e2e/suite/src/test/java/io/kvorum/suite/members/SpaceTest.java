@@ -102,7 +102,7 @@ final class SpaceTest {
         txn.addSuccess(RequestOp.newBuilder().setRequestPut(put));
       }
       revision =
-          kv.withDeadlineAfter(20, TimeUnit.SECONDS).txn(txn.build()).getHeader().getRevision();
+          kv.withDeadlineAfter(2, TimeUnit.MINUTES).txn(txn.build()).getHeader().getRevision();
     }
     return revision;
   }

@@ -58,23 +58,24 @@ final class TcpGatewayTest {
         var gateway =
             gateway(Loopback.next(PORT) + ":1," + cluster.endpoints(), "--retry-delay=100ms")) {
       for (String command : new String[] {"put a b", "get a", "put c d"}) {
-        Program.Result result = etcdctl(command);
+        Program.Result result = etcdctl(command).patient().run(BOUND);
         assertThat(result.exitCode()).as(result.errors()).isZero();
       }
       assertThat(gateway.errors()).contains("deactivated endpoint");
       cluster.member(0).program().kill();
-      assertThat(etcdctl("get a").exitCode()).isNotZero();
+      assertThat(etcdctl("get a --command-timeout=1s").run(BOUND).exitCode()).isNotZero();
       cluster.start();
-      Await.until("it is reached again", BOUND, () -> etcdctl("get a").output().equals("a\nb\n"));
+      Await.until(
+          "it is reached again",
+          BOUND,
+          () -> etcdctl("get a").run(BOUND).output().equals("a\nb\n"));
     }
   }
 
-  private Program.Result etcdctl(String command) {
+  private Program.Launch etcdctl(String command) {
     return Program.command("etcdctl", "--endpoints=" + address + ":" + PORT)
-        .with("--command-timeout=3s", "--dial-timeout=2s")
         .with(command.split(" ", -1))
-        .environment("ETCDCTL_API", "3")
-        .run(BOUND);
+        .environment("ETCDCTL_API", "3");
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.kvorum.suite.history.StoreClient;
 import io.kvorum.suite.history.Workload;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Certificates;
+import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
 import io.netty.handler.ssl.SslContext;
 import java.io.File;
@@ -27,8 +28,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class UpkeepTest {
 
   private static final int CLIENTS = 6;
-  private static final int WRITES_BETWEEN = 50;
-  private static final Duration PAUSE = Duration.ofMillis(4);
+  private static final int WRITES_BETWEEN = Effort.choose(10, 50);
+  private static final Duration PAUSE = Duration.ofMillis(Effort.choose(100, 4));
   private static final Duration BOUND = Duration.ofMinutes(2);
   private static final Duration HANDSHAKE_BOUND = Duration.ofMinutes(2);
 

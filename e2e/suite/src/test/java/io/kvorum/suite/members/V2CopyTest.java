@@ -49,7 +49,8 @@ final class V2CopyTest {
   private static Program.Result ctl(MemberProcess member, String... words) {
     return Product.ctl()
         .environment("ETCDCTL_API", "2")
-        .with("--endpoints", "http://" + member.endpoint())
+        .with(
+            "--timeout=100s", "--total-timeout=100s", "--endpoints", "http://" + member.endpoint())
         .with(words)
         .run(BOUND);
   }

@@ -40,8 +40,7 @@ final class DebianPackageTest {
         }
       }
     }
-    throw new IllegalStateException(
-        "no package in " + target + ": mvn -Ppackage -DskipTests -pl packaging/deb -am package");
+    throw new IllegalStateException("no package in " + target + ": ./kvorum test makes one first");
   }
 
   private static Program.Result run(String... command) {
@@ -85,11 +84,10 @@ final class DebianPackageTest {
     }
   }
 
-  /// Only root installs packages; who is not has seen what is in this one by the test above.
   @Test
   void packageIsInstalled_upgraded_removed_andPurged() throws IOException {
     if (!printed("id", "-u").strip().equals("0")) {
-      return;
+      Program.leaveOut("only root installs packages");
     }
     Path root = emptyRoot();
     dpkg(root, "-i", built().toString());
@@ -203,6 +201,7 @@ final class DebianPackageTest {
       assertThat(printed("ps", "-o", "uid=", "-p", "" + member.pid()).strip()).isEqualTo(user[2]);
       Program.Result put =
           Program.command(program, "ctl", "--endpoints=" + client, "put", "key", "value")
+              .patient()
               .environment("JAVA_HOME", System.getProperty("java.home"))
               .run(BOUND);
       assertThat(put.output()).as(put.errors()).isEqualTo("OK\n");

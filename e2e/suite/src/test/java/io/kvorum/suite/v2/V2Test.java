@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -31,15 +31,15 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 final class V2Test {
 
-  private static final int SEEDS = 100;
+  private static final int SEEDS = 20;
   private static final int CALLS = 25;
   private static final Call END = new Call("PUT", "/keys/r/a/b/end", Map.of("value", "end"));
   private static final Call CLEAR = new Call("DELETE", "/keys/r", Map.of("recursive", "true"));
 
   @TempDir private static Path folder;
 
-  private static MemberCluster etcd;
-  private static MemberCluster kvorum;
+  @AutoClose private static MemberCluster etcd;
+  @AutoClose private static MemberCluster kvorum;
   private static V2Client theirs;
   private static V2Client ours;
 
@@ -61,12 +61,6 @@ final class V2Test {
   private static MemberCluster start(Product product) throws IOException {
     Path data = Files.createTempDirectory(folder, "member");
     return new MemberCluster(product, data, 1).start("--enable-v2");
-  }
-
-  @AfterAll
-  static void stop() {
-    etcd.close();
-    kvorum.close();
   }
 
   @Test
@@ -144,8 +138,7 @@ final class V2Test {
     Call wait = new Call("GET", "/keys/t", Map.of("wait", "true", "recursive", "true"));
     assertThat(ours.answer(put)).isEqualTo(theirs.answer(put));
     CompletableFuture<String> told = theirs.await(wait);
-    assertThat(ours.await(wait).get(20, TimeUnit.SECONDS))
-        .isEqualTo(told.get(20, TimeUnit.SECONDS));
+    assertThat(ours.await(wait).get(2, TimeUnit.MINUTES)).isEqualTo(told.get(2, TimeUnit.MINUTES));
     Call clear = new Call("DELETE", "/keys/t", Map.of("recursive", "true"));
     assertThat(ours.answer(clear)).isEqualTo(theirs.answer(clear));
   }

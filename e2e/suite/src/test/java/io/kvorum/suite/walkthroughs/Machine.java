@@ -50,6 +50,8 @@ final class Machine implements AutoCloseable {
     }
     environment.put("KVORUM", root.resolve("kvorum").toString());
     environment.put("KVORUM_BUILD", "skip");
+    // How long its clients wait. A step that shows one giving up sets less.
+    environment.put("PATIENCE", "100s");
     environment.put("PATH", folder + ":" + System.getenv("PATH"));
     program("etcd", "exec \"$KVORUM\" node \"$@\"");
     program("kvorum", "exec \"$KVORUM\" \"$@\"");
@@ -59,7 +61,11 @@ final class Machine implements AutoCloseable {
         PATH=${PATH#*:}
         client=etcdctl scheme=
         [ "$CLIENT" = ETCDCTL ] || client="$KVORUM ctl"
-        [ "$ETCDCTL_API" = 2 ] && scheme=http://
+        if [ "$ETCDCTL_API" = 2 ]; then
+          client+=" --timeout=$PATIENCE --total-timeout=$PATIENCE" scheme=http://
+        else
+          client+=" --dial-timeout=$PATIENCE --command-timeout=$PATIENCE"
+        fi
         case " $* " in
           *' --endpoints'*) exec $client "$@" ;;
           *) exec $client --endpoints="$scheme$DEFAULT_ENDPOINT" "$@" ;;

@@ -49,7 +49,7 @@ import java.util.stream.Collectors;
 /// by both, and both print the same.
 final class Walkthrough implements Golden.Interpreter, AutoCloseable {
 
-  private static final Duration BOUND = Duration.ofSeconds(60);
+  private static final Duration BOUND = Duration.ofMinutes(2);
   private static final Pattern ID = Pattern.compile("\\{id ([^}]+)}");
   private static final Pattern READING =
       Pattern.compile("\\betcdctl\\b.*\\b(member list|endpoint status|get|ls|cluster-health)\\b");
@@ -72,6 +72,7 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
 
   /// Runs a script of the resources and compares what it shows.
   static void run(String script, Path folder) throws Exception {
+    Program.needs("etcdctl", "curl");
     Path file =
         ProjectRoot.find().resolve("e2e/suite/src/test/resources/walkthroughs").resolve(script);
     try (var walkthrough = new Walkthrough(folder)) {

@@ -49,7 +49,7 @@ final class CommandLineTest {
         printf '%%s\\n' "${COMPREPLY[@]}" | sort | tr '\\n' ' '
         """
             .formatted(script, typed);
-    Program.Result result = Program.command("bash", "-c", ask).run(Duration.ofSeconds(20));
+    Program.Result result = Program.command("bash", "-c", ask).run(Duration.ofMinutes(2));
     assertThat(result.errors()).isEmpty();
     assertThat(result.output()).contains(offered);
     assertThat(CommandRun.of("completion", "zsh").output()).endsWith(script);

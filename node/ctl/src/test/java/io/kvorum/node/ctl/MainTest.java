@@ -4,13 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.EtcdServer;
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.ProjectRoot;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -20,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class MainTest {
 
-  private static final Duration BOUND = Duration.ofSeconds(60);
+  private static final Duration BOUND = Duration.ofMinutes(2);
 
   /// A loaded machine may take longer than the client would wait by itself.
   private static final String PATIENCE = "2m";
@@ -28,23 +27,17 @@ final class MainTest {
   /// Together more than clients take in one answer unless told.
   private static final int BIG_VALUES = 6;
 
-  private EtcdServer server;
+  @AutoClose private EtcdServer server;
 
   @BeforeAll
   void start(@TempDir Path folder) {
     server = new EtcdServer(folder);
   }
 
-  @AfterAll
-  void stop() {
-    server.close();
-  }
-
   /// The client as users start it.
   private Program.Launch ctl(String... words) {
-    return Program.command(ProjectRoot.find().resolve("kvorum").toString(), "ctl")
+    return Program.kvorum("ctl")
         .with(words)
-        .environment("KVORUM_BUILD", "skip")
         .environment("LC_ALL", "C")
         .environment("ETCDCTL_ENDPOINTS", server.endpoint())
         .environment("ETCDCTL_COMMAND_TIMEOUT", PATIENCE);
@@ -69,6 +62,7 @@ final class MainTest {
             + " \"$(printf 'k\\377\\320\\272')\" \"$(printf 'v\\376\\001')\"";
     Program.Result put =
         Program.command("sh", "-c", command)
+            .patient()
             .environment("KVORUM_BUILD", "skip")
             .environment("ETCDCTL_ENDPOINTS", server.endpoint())
             .environment("LC_ALL", "C")

@@ -12,8 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -29,17 +28,12 @@ final class MirrorCommandTest {
   private static final Duration BOUND = Duration.ofMinutes(2);
 
   private Path folder = Path.of("");
-  private final AtomicReference<EtcdServer> source = new AtomicReference<>();
+  @AutoClose private EtcdServer source;
 
   @BeforeAll
   void start(@TempDir Path folder) throws IOException {
     this.folder = folder;
-    source.set(new EtcdServer(Files.createDirectory(folder.resolve("source"))));
-  }
-
-  @AfterAll
-  void stop() {
-    source.get().close();
+    source = new EtcdServer(Files.createDirectory(folder.resolve("source")));
   }
 
   @ParameterizedTest
@@ -59,7 +53,8 @@ final class MirrorCommandTest {
       put("b/1", "other");
       List<String> words = List.of(("make-mirror " + flags).strip().split(" ", -1));
       try (var _ =
-          Program.command("etcdctl", "--endpoints=" + source.get().endpoint())
+          Program.command("etcdctl", "--endpoints=" + source.endpoint())
+              .patient()
               .with(words.toArray(String[]::new))
               .with(stocks.endpoint())
               .start()) {
@@ -68,7 +63,7 @@ final class MirrorCommandTest {
                 .start(() -> {
                   var all = new ArrayList<>(words);
                   all.add(ours.endpoint());
-                  CommandRun.of(all, "", at(source.get()));
+                  CommandRun.of(all, "", at(source));
                 });
         try {
           await(ours, stocks, "a");
@@ -117,7 +112,7 @@ final class MirrorCommandTest {
   }
 
   private void run(String... words) {
-    assertThat(CommandRun.of(List.of(words), "", at(source.get())).exitCode()).isZero();
+    assertThat(CommandRun.of(List.of(words), "", at(source)).exitCode()).isZero();
   }
 
   private static Map<String, String> at(EtcdServer server) {

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -35,7 +35,7 @@ final class SameServerTest {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  private EtcdServer server;
+  @AutoClose private EtcdServer server;
   private String revision = "";
 
   @BeforeAll
@@ -62,11 +62,6 @@ final class SameServerTest {
     }
     assertThat(run("member", "add", "l", "--learner", "--peer-urls=http://127.0.0.1:1").exitCode())
         .isZero();
-  }
-
-  @AfterAll
-  void stop() {
-    server.close();
   }
 
   private CommandRun run(String... words) {

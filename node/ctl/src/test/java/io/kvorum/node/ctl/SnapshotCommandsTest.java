@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Saved files, and what is said of them, compared with the machine's own etcdctl.
-@Timeout(60)
+@Timeout(600)
 final class SnapshotCommandsTest {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

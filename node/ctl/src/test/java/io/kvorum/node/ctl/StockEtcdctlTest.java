@@ -117,6 +117,7 @@ final class StockEtcdctlTest {
         environment.values().removeIf(String::isEmpty);
         return CommandRun.of(words, input, environment);
       }
+      Program.needs("etcdctl");
       // The words pass through a shell's printf, because the JVM would decode and encode them.
       var script = new StringBuilder("exec etcdctl");
       for (String word : words) {

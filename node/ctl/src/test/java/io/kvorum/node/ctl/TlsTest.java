@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -25,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class TlsTest {
 
-  private static final Duration BOUND = Duration.ofSeconds(60);
+  private static final Duration BOUND = Duration.ofMinutes(2);
 
   private Path folder = Path.of("");
   private String endpoint = "";
@@ -77,9 +76,26 @@ final class TlsTest {
   }
 
   private CommandRun ctl(String... words) {
-    var all = new ArrayList<>(List.of(words));
-    all.add("--command-timeout=3s");
-    return CommandRun.of(all, "", Map.of("ETCDCTL_ENDPOINTS", endpoint));
+    return within("2m", words);
+  }
+
+  /// A client that is refused goes on trying, and says why when its time is over. Its time must be
+  /// enough for one attempt, however slow the machine is.
+  private CommandRun refused(String... words) {
+    for (int seconds = 1; ; seconds *= 2) {
+      CommandRun run = within(seconds + "s", words);
+      if (!run.errors().equals("Error: context deadline exceeded\n")
+          || seconds > BOUND.toSeconds()) {
+        return run;
+      }
+    }
+  }
+
+  private CommandRun within(String timeout, String... words) {
+    return CommandRun.of(
+        List.of(words),
+        "",
+        Map.of("ETCDCTL_ENDPOINTS", endpoint, "ETCDCTL_COMMAND_TIMEOUT", timeout));
   }
 
   private String file(String name) {
@@ -105,7 +121,7 @@ final class TlsTest {
 
   @Test
   void unknownServers_areRefusedUnlessToldOtherwise() {
-    CommandRun refused = ctl("get", "k", "--cert", file("ec.crt"), "--key", file("ec.key"));
+    CommandRun refused = refused("get", "k", "--cert", file("ec.crt"), "--key", file("ec.key"));
     assertThat(refused.exitCode()).isEqualTo(1);
     assertThat(refused.errors())
         .contains("endpoint " + endpoint + ": ", "Error: context deadline exceeded\n");
@@ -127,7 +143,7 @@ final class TlsTest {
     openssl("req -new -key ca.key -subj /CN=ca -out ca.csr");
     openssl("x509 -req -in ca.csr -signkey ca.key -days -1 -out expired.crt");
     CommandRun refused =
-        ctl(
+        refused(
             "get",
             "k",
             "--cacert",

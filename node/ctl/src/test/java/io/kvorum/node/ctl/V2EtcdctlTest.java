@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.EtcdServer;
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.ProjectRoot;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -118,19 +117,13 @@ final class V2EtcdctlTest {
       member list
       """;
 
-  private EtcdServer theirs;
-  private EtcdServer ours;
+  @AutoClose private EtcdServer theirs;
+  @AutoClose private EtcdServer ours;
 
   @BeforeAll
   void start(@TempDir Path folder) throws Exception {
     theirs = new EtcdServer(Files.createDirectory(folder.resolve("theirs")), "--enable-v2");
     ours = new EtcdServer(Files.createDirectory(folder.resolve("ours")), "--enable-v2");
-  }
-
-  @AfterAll
-  void stop() {
-    theirs.close();
-    ours.close();
   }
 
   private record Printed(int exitCode, String output, String errors) {}
@@ -216,11 +209,10 @@ final class V2EtcdctlTest {
             "exec-watch -r w -- sh -c env~|~grep~ETCD_WATCH~|~sort")) {
       try (Program watch = stock(endpoint).with(words(line).toArray(String[]::new)).start();
           Program mine =
-              Program.command(ProjectRoot.find().resolve("kvorum").toString(), "ctl")
+              Program.kvorum("ctl")
                   .with("--endpoints", "http://" + endpoint)
                   .with(words(line).toArray(String[]::new))
                   .environment("ETCDCTL_API", "2")
-                  .environment("KVORUM_BUILD", "skip")
                   .start()) {
         // A watch from now on shows nothing when it has begun, so changes are made until it does.
         Await.until(

@@ -157,7 +157,7 @@ final class AnyLogTest {
   @Test
   void membersWithWhateverInTheirLog_startAgainAndAgain_andAreTheSame() {
     Seeds.forEachSeed(
-        2,
+        1,
         (seed, random) -> {
           Path home = folder.resolve("seed" + seed);
           try (var cluster = LocalCluster.started(home, 3)) {

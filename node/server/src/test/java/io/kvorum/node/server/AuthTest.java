@@ -92,7 +92,7 @@ class AuthTest {
 
   private static AuthGrpc.AuthBlockingStub auth(LocalCluster.Node node, String token) {
     return with(token, AuthGrpc.newBlockingStub(node.channel()))
-        .withDeadlineAfter(20, TimeUnit.SECONDS);
+        .withDeadlineAfter(2, TimeUnit.MINUTES);
   }
 
   private static <S extends io.grpc.stub.AbstractStub<S>> S with(String token, S stub) {
@@ -129,10 +129,10 @@ class AuthTest {
               .setCreateRequest(WatchCreateRequest.newBuilder().setKey(bytes("k")))
               .build();
       requests.onNext(create);
-      assertThat(responses.poll(20, TimeUnit.SECONDS)).matches(WatchResponse::getCreated);
+      assertThat(responses.poll(2, TimeUnit.MINUTES)).matches(WatchResponse::getCreated);
       enable(node);
       requests.onNext(create);
-      assertThat(responses.poll(20, TimeUnit.SECONDS))
+      assertThat(responses.poll(2, TimeUnit.MINUTES))
           .extracting(WatchResponse::getCancelReason)
           .asString()
           .contains("invalid auth token");
@@ -291,7 +291,7 @@ class AuthTest {
     AnyCall(LocalCluster.Node node, String token, MethodDescriptor<Q, S> method) {
       call =
           node.channel()
-              .newCall(method, CallOptions.DEFAULT.withDeadlineAfter(20, TimeUnit.SECONDS));
+              .newCall(method, CallOptions.DEFAULT.withDeadlineAfter(2, TimeUnit.MINUTES));
       var headers = new Metadata();
       if (!token.isEmpty()) {
         headers.put(TOKEN, token);
@@ -333,7 +333,7 @@ class AuthTest {
     }
 
     String end() throws Exception {
-      return end.get(30, TimeUnit.SECONDS);
+      return end.get(2, TimeUnit.MINUTES);
     }
   }
 
@@ -391,7 +391,7 @@ class AuthTest {
                   public void onCompleted() {}
                 });
     requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(7).build());
-    return end.get(20, TimeUnit.SECONDS);
+    return end.get(2, TimeUnit.MINUTES);
   }
 
   private static void watches(LocalCluster.Node node, String user) throws Exception {
@@ -437,7 +437,7 @@ class AuthTest {
         WatchRequest.newBuilder()
             .setCreateRequest(WatchCreateRequest.newBuilder().setKey(bytes(key)))
             .build());
-    String answer = answers.poll(20, TimeUnit.SECONDS);
+    String answer = answers.poll(2, TimeUnit.MINUTES);
     requests.onCompleted();
     return String.valueOf(answer);
   }

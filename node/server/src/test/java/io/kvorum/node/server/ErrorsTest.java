@@ -273,7 +273,7 @@ final class ErrorsTest {
 
   private void elections(LocalCluster.Node node) {
     var election =
-        ElectionGrpc.newBlockingStub(node.channel()).withDeadlineAfter(20, TimeUnit.SECONDS);
+        ElectionGrpc.newBlockingStub(node.channel()).withDeadlineAfter(2, TimeUnit.MINUTES);
     expect(
         "UNKNOWN election: no leader",
         () -> election.leader(LeaderRequest.newBuilder().setName(bytes("n")).build()));
@@ -290,7 +290,7 @@ final class ErrorsTest {
   }
 
   private void users(LocalCluster.Node node) {
-    var auth = AuthGrpc.newBlockingStub(node.channel()).withDeadlineAfter(20, TimeUnit.SECONDS);
+    var auth = AuthGrpc.newBlockingStub(node.channel()).withDeadlineAfter(2, TimeUnit.MINUTES);
     expect(
         "FAILED_PRECONDITION etcdserver: authentication is not enabled",
         () -> auth.authenticate(user("u", "p")));
@@ -463,7 +463,7 @@ final class ErrorsTest {
 
   private static Iterator<LeaderResponse> observe(LocalCluster.Node node) {
     var elections =
-        ElectionGrpc.newBlockingStub(node.channel()).withDeadlineAfter(20, TimeUnit.SECONDS);
+        ElectionGrpc.newBlockingStub(node.channel()).withDeadlineAfter(2, TimeUnit.MINUTES);
     return with("hasleader", "true", elections)
         .observe(LeaderRequest.newBuilder().setName(bytes("nobody's")).build());
   }
@@ -479,7 +479,7 @@ final class ErrorsTest {
       LocalCluster.Node node = cluster.node(1);
       node.found();
       node.awaitOpen();
-      var auth = AuthGrpc.newBlockingStub(node.channel()).withDeadlineAfter(20, TimeUnit.SECONDS);
+      var auth = AuthGrpc.newBlockingStub(node.channel()).withDeadlineAfter(2, TimeUnit.MINUTES);
       var _ = auth.userAdd(newUser("root", "root"));
       var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("root").build());
       grant(auth, "root", "root");

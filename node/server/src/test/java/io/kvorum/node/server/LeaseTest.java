@@ -67,7 +67,7 @@ class LeaseTest {
                   public void onCompleted() {}
                 });
     requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
-    long seconds = ttl.get(20, TimeUnit.SECONDS);
+    long seconds = ttl.get(2, TimeUnit.MINUTES);
     requests.onCompleted();
     return seconds;
   }

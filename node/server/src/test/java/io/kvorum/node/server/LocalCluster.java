@@ -303,15 +303,15 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     public KVGrpc.KVBlockingStub kv() {
-      return KVGrpc.newBlockingStub(channel()).withDeadlineAfter(20, TimeUnit.SECONDS);
+      return KVGrpc.newBlockingStub(channel()).withDeadlineAfter(2, TimeUnit.MINUTES);
     }
 
     ClusterGrpc.ClusterBlockingStub cluster() {
-      return ClusterGrpc.newBlockingStub(channel()).withDeadlineAfter(20, TimeUnit.SECONDS);
+      return ClusterGrpc.newBlockingStub(channel()).withDeadlineAfter(2, TimeUnit.MINUTES);
     }
 
     LeaseGrpc.LeaseBlockingStub lease() {
-      return LeaseGrpc.newBlockingStub(channel()).withDeadlineAfter(20, TimeUnit.SECONDS);
+      return LeaseGrpc.newBlockingStub(channel()).withDeadlineAfter(2, TimeUnit.MINUTES);
     }
 
     LeaseGrpc.LeaseStub leaseStream() {
@@ -328,7 +328,7 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     MaintenanceGrpc.MaintenanceBlockingStub maintenance() {
-      return MaintenanceGrpc.newBlockingStub(channel()).withDeadlineAfter(20, TimeUnit.SECONDS);
+      return MaintenanceGrpc.newBlockingStub(channel()).withDeadlineAfter(2, TimeUnit.MINUTES);
     }
 
     long statusLeader() {

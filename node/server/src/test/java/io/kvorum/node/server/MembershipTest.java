@@ -132,7 +132,7 @@ class MembershipTest {
                       .memberRemove(MemberRemoveRequest.newBuilder().setID(added.getID()).build())
                       .getMembersCount()
                   == 1);
-      assertThat(joiner.stopped().get(30, TimeUnit.SECONDS)).isEqualTo(new StopReason.Removed());
+      assertThat(joiner.stopped().get(2, TimeUnit.MINUTES)).isEqualTo(new StopReason.Removed());
       put(first, "alone", "again");
       assertThat(get(first, "alone")).isEqualTo("again");
     }

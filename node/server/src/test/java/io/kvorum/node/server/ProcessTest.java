@@ -29,13 +29,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// it ends with.
 final class ProcessTest {
 
-  private static final Duration BOUND = Duration.ofSeconds(40);
+  private static final Duration BOUND = Duration.ofMinutes(2);
 
   @TempDir Path folder;
 
   @Test
   void version_isPrinted() {
-    Program.Result result = java("--version").run(BOUND);
+    Program.Result result = node("--version").run(BOUND);
     assertThat(result.exitCode()).isZero();
     assertThat(result.output())
         .startsWith("etcd Version: 3.6.")
@@ -45,11 +45,11 @@ final class ProcessTest {
 
   @Test
   void wrongFlags_areOneLine() {
-    Program.Result unknown = java("--bogus").run(BOUND);
+    Program.Result unknown = node("--bogus").run(BOUND);
     assertThat(unknown.exitCode()).isEqualTo(2);
     assertThat(unknown.errors())
         .startsWith("kvorum node: flag provided but not defined: -bogus\nUsage: ");
-    Program.Result wrong = java("--heartbeat-interval=x").run(BOUND);
+    Program.Result wrong = node("--heartbeat-interval=x").run(BOUND);
     assertThat(wrong.exitCode()).isEqualTo(1);
     assertThat(wrong.errors())
         .contains("invalid value \"x\" for --heartbeat-interval")
@@ -61,7 +61,7 @@ final class ProcessTest {
   void terminated_stopsInOrderAndStartsAgain() {
     String address = Loopback.next(2379, 2380);
     for (int round = 0; round < 2; round++) {
-      try (Program node = member(address).start()) {
+      try (Program node = trial(address).start()) {
         awaitServing(node, address);
         node.terminate();
         assertThat(node.awaitExit(BOUND)).as(node.errors()).isZero();
@@ -99,7 +99,7 @@ final class ProcessTest {
   void terminatedWhileItSearchesItsCluster_stopsAtOnce() {
     String address = Loopback.next(2379, 2380);
     Program.Launch searching =
-        java(
+        node(
             "--name=trial",
             "--data-dir=" + folder.resolve("data"),
             "--listen-client-urls=http://" + address + ":2379",
@@ -117,7 +117,7 @@ final class ProcessTest {
   @Test
   void secondSignal_stopsAtOnce() {
     String address = Loopback.next(2379, 2380);
-    try (Program node = member(address).start()) {
+    try (Program node = trial(address).start()) {
       awaitServing(node, address);
       ask(address, "hang");
       node.signal("INT");
@@ -149,7 +149,7 @@ final class ProcessTest {
     assertThat(Program.command("mkfifo", pipe).run(BOUND).exitCode()).isZero();
     Program.Launch unread =
         Program.command("sh", "-c", "exec 2<>\"$0\"; exec \"$@\"", pipe)
-            .with(member(address).words().toArray(String[]::new));
+            .with(trial(address).words().toArray(String[]::new));
     try (Program node = unread.start()) {
       awaitServing(node, address);
       Program.Result filled =
@@ -184,12 +184,12 @@ final class ProcessTest {
   @Test
   void removedMember_neverRunsAgain() {
     String address = Loopback.next(2379, 2380);
-    try (Program node = member(address).start()) {
+    try (Program node = trial(address).start()) {
       awaitServing(node, address);
       ask(address, "removed");
       assertThat(node.awaitExit(BOUND)).isEqualTo(65);
     }
-    Program.Result again = member(address).run(BOUND);
+    Program.Result again = trial(address).run(BOUND);
     assertThat(again.exitCode()).isEqualTo(65);
     assertThat(again.errors()).contains("was removed from its cluster and never runs again");
   }
@@ -197,13 +197,13 @@ final class ProcessTest {
   @Test
   void failures_haveTheirCodes() {
     String address = Loopback.next(2379, 2380);
-    try (Program node = member(address).start()) {
+    try (Program node = trial(address).start()) {
       awaitServing(node, address);
       ask(address, "disk");
       assertThat(node.awaitExit(BOUND)).isEqualTo(74);
       assertThat(node.errors()).contains("the disk failed", "no space left");
     }
-    try (Program node = member(address).start()) {
+    try (Program node = trial(address).start()) {
       awaitServing(node, address);
       ask(address, "defect");
       assertThat(node.awaitExit(BOUND)).isEqualTo(70);
@@ -271,9 +271,16 @@ final class ProcessTest {
   }
 
   private Program.Launch member(String address) {
-    var flags = new ArrayList<>(flags(address));
-    flags.add("--initial-cluster=trial=http://" + address + ":2380");
-    return java(List.of(), TrialMain.class, flags);
+    return node(flags(address).toArray(String[]::new)).with(alone(address));
+  }
+
+  /// A process without a store, which ends or hangs as it is asked to.
+  private Program.Launch trial(String address) {
+    return java(List.of(), TrialMain.class, flags(address)).with(alone(address));
+  }
+
+  private static String alone(String address) {
+    return "--initial-cluster=trial=http://" + address + ":2380";
   }
 
   private List<String> flags(String address) {
@@ -286,8 +293,8 @@ final class ProcessTest {
         "--initial-advertise-peer-urls=http://" + address + ":2380");
   }
 
-  private static Program.Launch java(String... flags) {
-    return java(List.of(), TrialMain.class, List.of(flags));
+  private static Program.Launch node(String... flags) {
+    return Program.kvorum("node").with(flags);
   }
 
   private static Program.Launch java(List<String> options, Class<?> main, List<String> flags) {
@@ -298,6 +305,8 @@ final class ProcessTest {
                 "--sun-misc-unsafe-memory-access=allow",
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
+                "-XX:+UnlockDiagnosticVMOptions",
+                "-XX:-BytecodeVerificationRemote",
                 "-cp",
                 System.getProperty("java.class.path")));
     arguments.addAll(options);

@@ -102,7 +102,7 @@ class SnapshotTest {
             .build());
     var revisions = new ArrayList<Long>();
     while (revisions.size() < 100) {
-      WatchResponse response = responses.poll(20, TimeUnit.SECONDS);
+      WatchResponse response = responses.poll(2, TimeUnit.MINUTES);
       assertThat(response).isNotNull();
       response.getEventsList().forEach(event -> revisions.add(event.getKv().getModRevision()));
     }

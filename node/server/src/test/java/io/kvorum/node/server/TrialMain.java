@@ -6,6 +6,7 @@ import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.server.api.Counters;
 import io.kvorum.node.server.http.HttpAnswer;
+import io.kvorum.node.server.logging.LogProvider;
 import io.kvorum.node.server.peer.ClusterProbe;
 import io.kvorum.node.server.peer.PeerPort;
 import java.io.IOException;
@@ -21,6 +22,7 @@ public final class TrialMain {
   private TrialMain() {}
 
   public static void main(String[] args) {
+    LogProvider.use();
     ClusterProbe silent =
         (_, _, _) -> new ClusterProbe.Answer.Silent(List.of("nobody asked"), true);
     ProcessEnd.now(new Launch(TrialMain::start, silent).run(List.of(args), System.getenv()).code());

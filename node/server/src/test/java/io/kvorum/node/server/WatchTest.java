@@ -66,7 +66,7 @@ class WatchTest {
     public void onCompleted() {}
 
     WatchResponse next() throws InterruptedException {
-      WatchResponse response = responses.poll(20, TimeUnit.SECONDS);
+      WatchResponse response = responses.poll(2, TimeUnit.MINUTES);
       assertThat(response).isNotNull();
       return response;
     }
@@ -108,9 +108,9 @@ class WatchTest {
                     public void onCompleted() {}
                   });
       requests.onNext(WatchRequest.newBuilder().setCreateRequest(key("a")).build());
-      assertThat(created.await(20, TimeUnit.SECONDS)).isTrue();
+      assertThat(created.await(2, TimeUnit.MINUTES)).isTrue();
       node.stop();
-      Status end = ends.poll(20, TimeUnit.SECONDS);
+      Status end = ends.poll(2, TimeUnit.MINUTES);
       assertThat(end).isNotNull();
       assertThat(end.getCode() + " " + end.getDescription())
           .isEqualTo("UNAVAILABLE etcdserver: server stopped");

@@ -2,6 +2,7 @@ package io.kvorum.node.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
@@ -11,14 +12,26 @@ class PlantedBugTest {
   /// Twice what the one that hides best takes.
   private static final int SEEDS = 400;
 
+  /// Where the search begins for those that hide well. It goes through all seeds when the
+  /// simulation has changed.
+  private static final Map<Bug, Integer> LAST_FOUND_BY =
+      Map.of(
+          Bug.FORGETS_VOTE,
+          199,
+          Bug.RENEWS_LEASES_WITHOUT_LEADING,
+          39,
+          Bug.LEAVES_SNAPSHOT_VOLATILE,
+          23);
+
   @ParameterizedTest
   @EnumSource(mode = Mode.EXCLUDE, names = "NONE")
   void bug_isFound(Bug bug) {
-    assertThat(firstFailingSeed(bug)).as("seed that finds %s", bug).isLessThanOrEqualTo(SEEDS);
+    assertThat(failingSeed(bug)).as("seed that finds %s", bug).isLessThanOrEqualTo(SEEDS);
   }
 
-  private static int firstFailingSeed(Bug bug) {
-    for (int seed = 1; seed <= SEEDS; seed++) {
+  private static int failingSeed(Bug bug) {
+    for (int i = 0; i < SEEDS; i++) {
+      int seed = (LAST_FOUND_BY.getOrDefault(bug, 1) - 1 + i) % SEEDS + 1;
       try {
         Simulation.run(Plan.of(seed), bug);
       } catch (Violated found) {

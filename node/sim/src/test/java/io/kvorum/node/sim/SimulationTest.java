@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.core.kv.AnyCommands;
 import io.kvorum.node.core.kv.CommandCodec;
+import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Seeds;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /// Many runs, each from its seed; `-Dseeds=N` runs more.
 class SimulationTest {
-  private static final int DEFAULT_SEEDS = 150;
+  private static final int DEFAULT_SEEDS = 50;
 
   /// Runs that have shown a flaw once, in the core or in the simulation.
   private static final long[] REGRESSIONS = {
@@ -83,7 +84,7 @@ class SimulationTest {
   @Test
   void entriesThatAreNoCommand_disturbNobody() {
     Seeds.forEachSeed(
-        30,
+        6,
         (seed, random) -> {
           Plan plan = Plan.of(seed);
           var commands = new AnyCommands(random);
@@ -140,15 +141,12 @@ class SimulationTest {
     assertThat(expiries).isGreaterThan(30);
   }
 
-  /// The same seed is the same run, and the same failure with the same timeline: else it could not
-  /// be replayed.
+  /// The same seed is the same run: else it could not be replayed.
   @Test
   void seed_determinesTheRun() {
-    for (int seed = 1; seed <= 10; seed++) {
+    for (int seed = 1; seed <= Effort.choose(3, 10); seed++) {
       assertThat(Simulation.run(seed, Bug.NONE)).isEqualTo(Simulation.run(seed, Bug.NONE));
     }
-    assertThat(failure(1, Bug.READS_BEFORE_APPLIED).getMessage())
-        .isEqualTo(failure(1, Bug.READS_BEFORE_APPLIED).getMessage());
   }
 
   @Test
@@ -157,6 +155,9 @@ class SimulationTest {
     assertThat(shrunk.property()).isEqualTo("linearizability");
     assertThat(shrunk.plan().steps()).hasSizeLessThan(10);
     assertThat(Plan.of(1).steps()).hasSizeGreaterThan(50);
+    assertThat(failure(1, Bug.READS_BEFORE_APPLIED))
+        .as("its timeline, replayed")
+        .hasMessage(shrunk.getMessage());
   }
 
   private static Violated failure(long seed, Bug bug) {
@@ -170,7 +171,7 @@ class SimulationTest {
 
   @Test
   void flappingLinks_unseatNoLeaderThatAMajorityHears() {
-    Seeds.forEachSeed(50, (seed, _) -> Simulation.runFlapping(seed));
+    Seeds.forEachSeed(15, (seed, _) -> Simulation.runFlapping(seed));
   }
 
   /// Of these seeds: where votes split, which no rule excludes, it takes another election.

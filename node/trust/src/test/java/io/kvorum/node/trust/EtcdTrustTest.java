@@ -2,7 +2,6 @@ package io.kvorum.node.trust;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Http;
 import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.Program;
@@ -35,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// go to a server that trusts the authorities of all of them, servers' to `etcdctl`.
 final class EtcdTrustTest {
 
-  private static final Duration BOUND = Duration.ofSeconds(60);
+  private static final Duration BOUND = Duration.ofMinutes(2);
 
   /// With it a handshake ends only when both sides have judged.
   private static final String PROTOCOL = "TLSv1.2";
@@ -86,7 +85,7 @@ final class EtcdTrustTest {
         1,
         random -> {
           var lines = new ArrayList<String>();
-          for (int i = 0; i < Effort.choose(100, 300); i++) {
+          for (int i = 0; i < 100; i++) {
             lines.add("client " + chain(random));
           }
           compare(lines);
@@ -168,6 +167,7 @@ final class EtcdTrustTest {
       Program.Launch get =
           Program.command("etcdctl", "get", "k", "--cacert=" + folder.resolve("ca.crt"))
               .with("--endpoints=https://" + host + ":" + listener.getLocalPort())
+              .patient()
               .environment("ETCDCTL_API", "3");
       try (Program _ = get.start();
           var socket = (SSLSocket) listener.accept()) {

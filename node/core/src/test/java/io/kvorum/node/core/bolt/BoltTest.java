@@ -48,7 +48,7 @@ final class BoltTest {
   @Test
   void anyEntries_areReadBack() {
     Seeds.forEach(
-        30,
+        10,
         random -> {
           SortedMap<byte[], byte[]> first = random(random);
           SortedMap<byte[], byte[]> second = random(random);

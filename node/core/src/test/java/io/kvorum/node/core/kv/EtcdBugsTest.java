@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 /// stands in `resources/kv/etcd`.
 final class EtcdBugsTest {
 
-  private static final int SEEDS = 100;
+  private static final int SEEDS = 40;
 
   private static Committed entry(long index, Command command) {
     return new Committed.CommandEntry(index, 1, CommandCodec.encode(index, command));

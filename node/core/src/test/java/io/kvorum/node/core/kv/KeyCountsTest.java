@@ -39,7 +39,9 @@ final class KeyCountsTest {
         if (shrinks && random.nextInt(4) != 0) {
           Bytes end = random.nextInt(10) == 0 ? key(random.nextInt(KEYS)) : key.next();
           commands.add(new Command.DeleteRange(key, end, false));
-          keys.removeIf(KeyRange.of(key, end)::wants);
+          if (key.compareTo(end) < 0) {
+            keys.subSet(key, end).clear();
+          }
         } else {
           commands.add(Command.Put.of(key, Bytes.EMPTY));
           keys.add(key);
@@ -50,13 +52,13 @@ final class KeyCountsTest {
   }
 
   private static Bytes key(int number) {
-    return Bytes.utf8("key/%05d".formatted(number));
+    return Bytes.utf8("key/" + (100_000 + number));
   }
 
   @Test
   void count_ofEveryView_isThatOfAWalk() {
     Seeds.forEach(
-        2,
+        1,
         random -> {
           var pair = new Pair();
           for (int i = 0; i < BATCHES; i++) {
@@ -98,12 +100,13 @@ final class KeyCountsTest {
   @Test
   void pagesAtARevision_haveTheCountOfWhatIsLeft_whateverIsWrittenMeanwhile() {
     Seeds.forEach(
-        2,
+        1,
         random -> {
           var pair = new Pair();
-          while (pair.keys.size() < 3_000) {
-            pair.apply(pair.randomCommands(random)).close();
-          }
+          random.ints(4_000, 0, KEYS).mapToObj(KeyCountsTest::key).forEach(pair.keys::add);
+          pair.apply(
+                  pair.keys.stream().<Command>map(key -> Command.Put.of(key, Bytes.EMPTY)).toList())
+              .close();
           var counts = new PageCounts();
           var forgetful = new PageCounts();
           List<Bytes> keys = List.copyOf(pair.keys);

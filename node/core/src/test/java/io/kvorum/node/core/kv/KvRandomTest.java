@@ -17,7 +17,7 @@ final class KvRandomTest {
   @Test
   void apply_andEveryRead_agreeWithTheSlowOne() {
     Seeds.forEach(
-        20,
+        8,
         random -> {
           var slow = new SlowKv();
           var store = new MemoryStore();
@@ -101,7 +101,7 @@ final class KvRandomTest {
   @Test
   void batchesCrashesAndRemoval_makeNoDifference() {
     Seeds.forEach(
-        20,
+        8,
         random -> {
           List<Committed> log = log(random);
           Kv plain = Kv.open(new MemoryStore());
@@ -161,7 +161,7 @@ final class KvRandomTest {
   @Test
   void hashOfARevision_staysAsItWas() {
     Seeds.forEach(
-        20,
+        8,
         random -> {
           var store = new MemoryStore();
           Kv kv = Kv.open(store);

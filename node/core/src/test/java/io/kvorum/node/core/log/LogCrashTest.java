@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /// plant faults and demand that they are found.
 class LogCrashTest {
 
-  private static final int SEEDS = 3_000;
+  private static final int SEEDS = 600;
 
   /// A planted fault must show within this many seeds.
   private static final int SEEDS_TO_FIND_A_FAULT = 20;

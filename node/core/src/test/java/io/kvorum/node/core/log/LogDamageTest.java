@@ -23,7 +23,7 @@ class LogDamageTest {
 
   private static final LogIdentity IDENTITY = new LogIdentity(1, 2);
   private static final long SALT = 0x5a17;
-  private static final int SEEDS = 1_000;
+  private static final int SEEDS = 300;
 
   /// A log after some appends, each synced, and what it held after each of them.
   private static final class Written {

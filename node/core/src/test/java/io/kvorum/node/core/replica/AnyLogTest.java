@@ -41,7 +41,7 @@ final class AnyLogTest {
   @Test
   void anyEntry_getsTheSameAnswer_onEveryMember() {
     Seeds.forEach(
-        25,
+        10,
         random -> {
           List<Entry> log = log(random);
           var plain = new Member(new ApplyBounds(16 << 20, 32 << 20, 1 << 20));

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Who waits for whom while strangers sign in.
-@Timeout(60)
+@Timeout(600)
 final class PasswordsTest {
 
   private final CountDownLatch busy = new CountDownLatch(1);
@@ -32,7 +32,7 @@ final class PasswordsTest {
   }
 
   private String next() throws InterruptedException {
-    return String.valueOf(done.poll(30, TimeUnit.SECONDS));
+    return String.valueOf(done.poll(2, TimeUnit.MINUTES));
   }
 
   @Test

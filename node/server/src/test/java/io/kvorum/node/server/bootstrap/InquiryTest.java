@@ -32,10 +32,10 @@ import org.junit.jupiter.api.Timeout;
 
 /// Members that ask each other before they run. Patience is a day in all of these: who needed it
 /// would not come to an end.
-@Timeout(120)
+@Timeout(600)
 final class InquiryTest {
   private static final int PORT = 2380;
-  private static final Duration BOUND = Duration.ofSeconds(60);
+  private static final Duration BOUND = Duration.ofMinutes(2);
   private static final Patience ENDLESS = new Patience(Duration.ofDays(1), Duration.ofMillis(100));
   private static final Purpose FOUND = new Purpose.Found(7);
   private static final Answer KNOWN =

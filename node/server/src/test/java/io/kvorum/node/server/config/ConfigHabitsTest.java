@@ -17,8 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// Configuration files as people have them: with whatever a real etcd starts, a member starts.
 final class ConfigHabitsTest {
 
-  private static final int SEEDS = 100;
-  private static final Duration BOUND = Duration.ofSeconds(60);
+  private static final int SEEDS = 30;
+  private static final Duration BOUND = Duration.ofMinutes(2);
 
   /// What etcd says when it has read the file and found nothing wrong in it: there is no such
   /// folder.

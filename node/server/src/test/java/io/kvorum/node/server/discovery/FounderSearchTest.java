@@ -5,9 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.node.server.config.Discovery;
 import io.kvorum.node.server.config.StartFailure;
 import io.kvorum.node.server.config.Url;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import io.kvorum.testkit.Loopback;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
@@ -21,11 +19,8 @@ final class FounderSearchTest {
       new Candidate("1", "a", Url.parseList("http://10.0.0.1:2380"));
 
   @Test
-  void aServiceThatIsNotThere_isGivenUp_whenThePatienceEnds() throws IOException {
-    URI nobody;
-    try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      nobody = URI.create("http://127.0.0.1:" + socket.getLocalPort() + "/v2/keys/token");
-    }
+  void aServiceThatIsNotThere_isGivenUp_whenThePatienceEnds() {
+    URI nobody = URI.create("http://" + Loopback.next(2379) + ":2379/v2/keys/token");
     var place = new Discovery.Http(nobody, Optional.empty());
     var discovery = new FounderSearch(new TokenKeys(place), nobody.toString(), Duration.ZERO);
     assertThatThrownBy(() -> discovery.find(SELF))

@@ -60,7 +60,7 @@ final class Http1HandlerTest {
         client
             .getOutputStream()
             .write("GET / HTTP/1.1\r\n\r\n".repeat(REQUESTS).getBytes(StandardCharsets.US_ASCII));
-        assertThat(answeredBeforeOthers.get(20, TimeUnit.SECONDS)).isEqualTo(1);
+        assertThat(answeredBeforeOthers.get(2, TimeUnit.MINUTES)).isEqualTo(1);
       }
     }
   }

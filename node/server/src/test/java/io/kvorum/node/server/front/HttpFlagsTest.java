@@ -22,8 +22,8 @@ final class HttpFlagsTest {
       assertThat(curl(apart + "/health")).endsWith("200");
       assertThat(curl(apart + "/v3/kv/range", "-d", "{\"key\":\"YQ==\"}")).endsWith("200");
       assertThat(curl(front.url("http") + "/health")).as("gRPC alone").endsWith("000");
-      assertThat(etcdctl(front.url("http"))).isEqualTo("OK\n");
-      assertThat(etcdctl(apart)).as("HTTP alone").isNotEqualTo("OK\n");
+      assertThat(etcdctl(front.url("http"), "100s")).isEqualTo("OK\n");
+      assertThat(etcdctl(apart, "2s")).as("HTTP alone").isNotEqualTo("OK\n");
     }
   }
 
@@ -69,14 +69,14 @@ final class HttpFlagsTest {
 
   /// The body, or all of the answer with `-i`, and its status behind it; 000 for no answer.
   private static String curl(String url, String... arguments) {
-    var command = new ArrayList<>(List.of("curl", "-s", "--max-time", "5", "-w", "%{http_code}"));
+    var command = new ArrayList<>(List.of("curl", "-s", "--max-time", "100", "-w", "%{http_code}"));
     command.addAll(List.of(arguments));
     command.add(url);
     return Program.command(command).run(BOUND).rawOutput();
   }
 
-  private static String etcdctl(String endpoint) {
-    return Program.command("etcdctl", "--endpoints=" + endpoint, "--command-timeout=2s")
+  private static String etcdctl(String endpoint, String timeout) {
+    return Program.command("etcdctl", "--endpoints=" + endpoint, "--command-timeout=" + timeout)
         .with("put", "a", "b")
         .run(BOUND)
         .output();

@@ -107,8 +107,9 @@ final class MetricsPageTest {
       Http.get(front.url("http") + "/health");
       Http.get(front.url("http") + "/livez");
       Program.command("etcdctl", "--endpoints=" + front.url("http"), "get", "a")
+          .patient()
           .environment("ETCDCTL_API", "3")
-          .run(Duration.ofSeconds(20));
+          .run(Duration.ofMinutes(2));
       Map<String, Metric> ours = metrics(Http.get(url).body());
       rows.forEach((name, row) -> {
         Metric metric = ours.remove(name);
@@ -152,7 +153,7 @@ final class MetricsPageTest {
         var words =
             new java.util.ArrayList<>(List.of("etcdctl", "--endpoints=" + front.url("http")));
         words.addAll(List.of(command.split(" ", -1)));
-        Program.command(words).environment("ETCDCTL_API", "3").run(Duration.ofSeconds(20));
+        Program.command(words).patient().environment("ETCDCTL_API", "3").run(Duration.ofMinutes(2));
       }
       Http.get(front.url("http") + "/health");
       Http.get(front.url("http") + "/livez");

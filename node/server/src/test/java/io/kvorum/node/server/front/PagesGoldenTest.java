@@ -84,10 +84,10 @@ final class PagesGoldenTest {
   }
 
   private static String curl(List<String> args, int port) {
-    var arguments = new ArrayList<>(List.of("curl", "-sS", "-i", "--max-time", "5"));
+    var arguments = new ArrayList<>(List.of("curl", "-sS", "-i", "--max-time", "100"));
     arguments.addAll(args.subList(0, args.size() - 1));
     arguments.add("http://" + front.address + ":" + port + args.getLast());
-    Program.Result result = Program.command(arguments).run(Duration.ofSeconds(10));
+    Program.Result result = Program.command(arguments).run(Duration.ofMinutes(2));
     String body = result.output().replace("\r", "");
     return (result.exitCode() == 0 ? "" : "exit " + result.exitCode() + "\n")
         + body

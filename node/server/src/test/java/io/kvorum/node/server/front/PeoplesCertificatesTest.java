@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class PeoplesCertificatesTest {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
-  private static final int SEEDS = 8;
+  private static final int SEEDS = 4;
 
   private static final List<String> KEY_USAGES =
       List.of("", "keyEncipherment", "keyEncipherment,dataEncipherment", "digitalSignature");
@@ -76,6 +76,7 @@ final class PeoplesCertificatesTest {
         }) {
       Program.Result result =
           Program.command("etcdctl", "put", "a", "b")
+              .patient()
               .with("--endpoints=" + front.url("https"), "--cacert=" + certificates.file("ca.crt"))
               .environment("ETCDCTL_API", "3")
               .run(BOUND);

@@ -203,7 +203,7 @@ final class RealClientsTest {
   }
 
   private static int exitCode(String url, String... arguments) {
-    var command = new ArrayList<>(List.of("curl", "-sS", "--max-time", "5", url));
+    var command = new ArrayList<>(List.of("curl", "-sS", "--max-time", "100", url));
     command.addAll(List.of(arguments));
     return Program.command(command).run(BOUND).exitCode();
   }
@@ -367,7 +367,7 @@ final class RealClientsTest {
 
   private static String post(
       TrialFront front, String scheme, String path, String body, String... arguments) {
-    var command = new ArrayList<>(List.of("curl", "-sS", "--max-time", "15", "-d", body));
+    var command = new ArrayList<>(List.of("curl", "-sS", "--max-time", "100", "-d", body));
     command.addAll(List.of(arguments));
     command.add(front.url(scheme) + "/v3/kv/" + path);
     Program.Result result = Program.command(command).run(BOUND);
@@ -380,7 +380,7 @@ final class RealClientsTest {
     ManagedChannel channel =
         (tls == null ? builder.usePlaintext() : builder.sslContext(tls)).build();
     try {
-      var client = KVGrpc.newBlockingStub(channel).withDeadlineAfter(10, TimeUnit.SECONDS);
+      var client = KVGrpc.newBlockingStub(channel).withDeadlineAfter(2, TimeUnit.MINUTES);
       ByteString key = ByteString.copyFromUtf8("grpc");
       client.put(PutRequest.newBuilder().setKey(key).setValue(key).build());
       assertThat(client.range(RangeRequest.newBuilder().setKey(key).build()).getKvs(0).getValue())
@@ -440,7 +440,8 @@ final class RealClientsTest {
   private static String etcdctl(TrialFront front, String scheme, String... arguments) {
     var command = new ArrayList<>(List.of("etcdctl", "--endpoints=" + front.url(scheme)));
     command.addAll(List.of(arguments));
-    Program.Result result = Program.command(command).environment("ETCDCTL_API", "3").run(BOUND);
+    Program.Result result =
+        Program.command(command).patient().environment("ETCDCTL_API", "3").run(BOUND);
     return result.output() + result.errors();
   }
 
@@ -461,7 +462,12 @@ final class RealClientsTest {
     var command =
         new ArrayList<>(
             List.of(
-                "curl", "-sS", "--max-time", "5", "-w", "%{stderr}%{http_code} %{http_version} "));
+                "curl",
+                "-sS",
+                "--max-time",
+                "100",
+                "-w",
+                "%{stderr}%{http_code} %{http_version} "));
     command.addAll(List.of(arguments));
     command.add(front.url(scheme) + "/health");
     Program.Result result = Program.command(command).run(BOUND);

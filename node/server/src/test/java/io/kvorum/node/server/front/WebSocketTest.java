@@ -70,12 +70,18 @@ final class WebSocketTest {
   }
 
   private static String status(String origin) {
-    return Program.command("curl", "-sN", "--http1.1", "--max-time", "2", "-o", "/dev/null")
-        .with("-w", "%{http_code}", "-H", "Connection: Upgrade", "-H", "Upgrade: websocket")
-        .with(
-            "-H", "Sec-WebSocket-Version: 13", "-H", "Sec-WebSocket-Key: YWJjZGVmZ2hpamtsbW5vcA==")
-        .with("-H", "Origin: " + origin, front.url("http") + "/v3/watch")
-        .run(BOUND)
-        .output();
+    Program.Launch upgrade =
+        Program.command("curl", "-sNv", "--http1.1", "-o", "/dev/null")
+            .with("-H", "Connection: Upgrade", "-H", "Upgrade: websocket")
+            .with(
+                "-H",
+                "Sec-WebSocket-Version: 13",
+                "-H",
+                "Sec-WebSocket-Key: YWJjZGVmZ2hpamtsbW5vcA==")
+            .with("-H", "Origin: " + origin, front.url("http") + "/v3/watch");
+    try (Program curl = upgrade.start()) {
+      curl.awaitLine("a status", line -> line.matches("< HTTP/1.1 [0-9]{3}.*"), BOUND);
+      return curl.errors().split("< HTTP/1.1 ", 2)[1].substring(0, 3);
+    }
   }
 }

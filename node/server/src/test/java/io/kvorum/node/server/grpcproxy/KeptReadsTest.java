@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Who is given a read that was kept.
-@Timeout(60)
+@Timeout(600)
 final class KeptReadsTest {
 
   private static final RangeRequest SERIALIZABLE =
@@ -22,7 +22,7 @@ final class KeptReadsTest {
     try (var member = new ScriptedMember();
         var proxy = new TrialProxy(member)) {
       KVGrpc.KVBlockingStub anybody =
-          KVGrpc.newBlockingStub(proxy.channel()).withDeadlineAfter(20, TimeUnit.SECONDS);
+          KVGrpc.newBlockingStub(proxy.channel()).withDeadlineAfter(2, TimeUnit.MINUTES);
       var _ = anybody.range(SERIALIZABLE);
       int before = member.reads.get();
       KVGrpc.KVBlockingStub strict =

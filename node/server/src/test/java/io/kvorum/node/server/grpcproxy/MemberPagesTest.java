@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Pages of members, which are named in all ways that flags allow, and whose certificates change.
-@Timeout(60)
+@Timeout(600)
 final class MemberPagesTest {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

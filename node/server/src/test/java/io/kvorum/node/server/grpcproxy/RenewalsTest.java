@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Renewals through a proxy while members are slow, lost, or refuse.
-@Timeout(60)
+@Timeout(600)
 final class RenewalsTest {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

@@ -34,7 +34,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class ScriptedMember implements AutoCloseable {
 
   private static final int PORT = 2379;
-  private static final int BOUND_SECONDS = 20;
+  private static final int BOUND_SECONDS = 120;
 
   /// Reads that have come.
   final AtomicInteger reads = new AtomicInteger();

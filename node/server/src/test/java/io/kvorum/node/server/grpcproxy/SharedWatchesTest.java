@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 
 /// Where watches stand that share one on a member: when the member is lost, history is gone, or a
 /// revision comes in parts.
-@Timeout(60)
+@Timeout(600)
 final class SharedWatchesTest {
 
   private static final Status LOST = Status.UNAVAILABLE.withDescription("the member stops");

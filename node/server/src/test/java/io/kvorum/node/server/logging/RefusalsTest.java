@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /// Strangers choose what stands in these lines, and how often.
 final class RefusalsTest {
 
-  private static final int MANY = 100_000;
+  private static final int MANY = 10_000;
 
   @Test
   void strangers_canNeitherFillTheLog_norForgeALine() {

@@ -42,7 +42,7 @@ public final class Forger {
               .deliver(end);
       stream.onNext(Parcel.newBuilder().addLetters(PeerCodec.write(message)).build());
       stream.onCompleted();
-      return end.status.get(20, TimeUnit.SECONDS);
+      return end.status.get(2, TimeUnit.MINUTES);
     } finally {
       channel.shutdownNow();
     }

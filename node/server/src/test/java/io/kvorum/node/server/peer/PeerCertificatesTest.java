@@ -139,7 +139,7 @@ final class PeerCertificatesTest {
     try {
       var _ =
           PeerGrpc.newBlockingStub(channel)
-              .withDeadlineAfter(20, TimeUnit.SECONDS)
+              .withDeadlineAfter(2, TimeUnit.MINUTES)
               .describe(DescribeRequest.getDefaultInstance());
       return "told";
     } catch (StatusRuntimeException refused) {

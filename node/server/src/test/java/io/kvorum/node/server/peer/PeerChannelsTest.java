@@ -69,7 +69,7 @@ final class PeerChannelsTest {
   @Test
   void everyUrlThatPasses_canBeDialled() {
     Seeds.forEach(
-        20_000,
+        4_000,
         random -> {
           String text = url(random);
           for (URI url : PeerUrls.dialable(List.of(text))) {

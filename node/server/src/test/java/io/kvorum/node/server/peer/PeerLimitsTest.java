@@ -66,7 +66,7 @@ final class PeerLimitsTest {
     return ClientCalls.blockingUnaryCall(
         channel,
         method,
-        CallOptions.DEFAULT.withDeadlineAfter(20, TimeUnit.SECONDS),
+        CallOptions.DEFAULT.withDeadlineAfter(2, TimeUnit.MINUTES),
         DescribeRequest.getDefaultInstance());
   }
 

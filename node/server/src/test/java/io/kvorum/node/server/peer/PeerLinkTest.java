@@ -26,10 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// The way to a member that accepts streams when the test wants it to.
-@Timeout(120)
+@Timeout(600)
 final class PeerLinkTest {
   private static final int PORT = 2380;
-  private static final Duration BOUND = Duration.ofSeconds(60);
+  private static final Duration BOUND = Duration.ofMinutes(2);
 
   private final InetSocketAddress address =
       new InetSocketAddress(InetAddress.ofLiteral(Loopback.next(PORT)), PORT);

@@ -80,7 +80,7 @@ final class StrangersTest {
       return ClientCalls.blockingServerStreamingCall(
               named,
               PeerGrpc.getDeliverMethod(),
-              CallOptions.DEFAULT.withDeadlineAfter(20, TimeUnit.SECONDS),
+              CallOptions.DEFAULT.withDeadlineAfter(2, TimeUnit.MINUTES),
               Parcel.getDefaultInstance())
           .next()
           .toString();

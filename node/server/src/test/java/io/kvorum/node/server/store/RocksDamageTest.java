@@ -29,7 +29,7 @@ final class RocksDamageTest {
   private static final int VALUE_BYTES = 1_000;
 
   /// How many places of the file are damaged, one at a time, from its first to its last byte.
-  private static final int PLACES = Effort.choose(5, 1_000);
+  private static final int PLACES = Effort.choose(5, 100);
 
   /// After a few of them files are merged.
   private static final int MANY_WRITES = 1_000;

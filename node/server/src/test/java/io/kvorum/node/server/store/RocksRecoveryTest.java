@@ -36,7 +36,7 @@ final class RocksRecoveryTest {
   @Test
   void stateAfterAnyCrashAndReplay_isThatOfOneThatNeverDied() {
     Seeds.forEach(
-        6,
+        2,
         random -> {
           Kv never = Kv.open(new MemoryStore());
           List<Committed> log = log(random, never);

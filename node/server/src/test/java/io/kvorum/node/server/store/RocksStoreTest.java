@@ -200,7 +200,7 @@ final class RocksStoreTest {
     snapshot.close();
     assertThat(snapshot.get(Space.LIVE, bytes("a"))).isEqualTo(bytes("1"));
     snapshot.close();
-    closing.get(20, TimeUnit.SECONDS);
+    closing.get(2, TimeUnit.MINUTES);
     assertThatThrownBy(store::snapshot).isInstanceOf(StoreFailure.class);
     assertThat(snapshot.maybeRetain()).isFalse();
   }

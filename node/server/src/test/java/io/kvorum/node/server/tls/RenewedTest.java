@@ -43,7 +43,7 @@ final class RenewedTest {
 
     // The key is the next one's and the certificate not yet: such a pair is passed over.
     replace("next.key", "server.key");
-    var bound = Duration.ofSeconds(5);
+    var bound = Duration.ofMinutes(2);
     long looked = System.nanoTime();
     Await.until("a look at the files", bound, () -> System.nanoTime() - looked > 1_100_000_000L);
     assertThat(contexts.context()).isSameAs(first);

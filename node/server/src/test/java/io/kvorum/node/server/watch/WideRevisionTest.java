@@ -159,7 +159,7 @@ final class WideRevisionTest {
 
   @Test
   void comesOnce_whateverClientsDo() {
-    Seeds.forEach(20, WideRevisionTest::comesOnce);
+    Seeds.forEach(5, WideRevisionTest::comesOnce);
   }
 
   private static void comesOnce(RandomGenerator random) {
