@@ -12,6 +12,9 @@
   <modules>
     <module>e2e/testkit</module>
     <module>node/proto</module>
+    <!-- Tests start in this order: the checks, which tell soonest, and the suite, which takes longest. -->
+    <module>e2e/checks</module>
+    <module>e2e/suite</module>
     <module>node/core</module>
     <module>node/dns</module>
     <module>node/trust</module>
@@ -23,7 +26,6 @@
     <module>e2e/localkube</module>
     <module>e2e/bench</module>
     <module>packaging/deb</module>
-    <module>e2e/suite</module>
   </modules>
 
   <properties>
@@ -38,6 +40,7 @@
     <bouncycastle.version>1.82</bouncycastle.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <cel.version>0.13.1</cel.version>
+    <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <errorprone.version>2.50.0</errorprone.version>
     <fabric8.version>7.5.2</fabric8.version>
     <grpc.version>1.85.1</grpc.version>
@@ -73,14 +76,16 @@
     <protobuf-plugin.version>3.10.3</protobuf-plugin.version>
     <spotless.version>3.11.0</spotless.version>
 
-    <!-- JVM flags of every test: RocksDB and Netty load native code. -->
-    <test.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xmx1g -XX:+UseSerialGC ${test.jvm.compilers}</test.jvm.flags>
-    <!-- Most tests are over before the slower compiler's code pays; simulations are not. -->
+    <!-- JVM flags of every test: RocksDB and Netty load native code; what the compiler just wrote needs no verifying. -->
+    <test.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Xmx2g -XX:+UseSerialGC
+      -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${test.jvm.compilers}</test.jvm.flags>
+    <!-- Most tests are over before the slower compiler's code pays. -->
     <test.jvm.compilers>-XX:TieredStopAtLevel=1</test.jvm.compilers>
-    <!-- How many JVMs run a module's test classes side by side. -->
-    <test.forks>1</test.forks>
+    <!-- How many of a module's test classes run at a time. -->
+    <test.threads>1</test.threads>
     <!-- The native code of this machine in the jars of libraries; elsewhere they find it themselves. -->
     <native.code>none</native.code>
+    <native.platform>linux-x86_64</native.platform>
   </properties>
 
   <dependencyManagement>
@@ -204,6 +209,12 @@
         <version>${gson.version}</version>
       </dependency>
       <dependency>
+        <groupId>software.amazon.cryptools</groupId>
+        <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+        <version>${corretto-crypto.version}</version>
+        <classifier>${native.platform}</classifier>
+      </dependency>
+      <dependency>
         <groupId>org.rocksdb</groupId>
         <artifactId>rocksdbjni</artifactId>
         <version>${rocksdb.version}</version>
@@ -304,6 +315,10 @@
           <configuration>
             <fork>false</fork>
             <parameters>true</parameters>
+            <compilerArgs>
+              <!-- The default has the JVM generate code for each concatenation when it first runs, which slows every start. -->
+              <arg>-XDstringConcat=inline</arg>
+            </compilerArgs>
           </configuration>
         </plugin>
         <plugin>
@@ -322,10 +337,19 @@
           <version>${maven-surefire.version}</version>
           <configuration>
             <argLine>${test.jvm.flags}</argLine>
-            <forkCount>${test.forks}</forkCount>
             <runOrder>alphabetical</runOrder>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <trimStackTrace>false</trimStackTrace>
+            <properties>
+              <configurationParameters>
+                junit.jupiter.execution.parallel.enabled = true
+                junit.jupiter.execution.parallel.mode.classes.default = concurrent
+                junit.jupiter.execution.parallel.config.executor-service = worker_thread_pool
+                junit.jupiter.execution.parallel.config.strategy = fixed
+                junit.jupiter.execution.parallel.config.fixed.parallelism = ${test.threads}
+                junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$OrderAnnotation
+              </configurationParameters>
+            </properties>
             <systemPropertyVariables>
               <kvorum.root>${maven.multiModuleProjectDirectory}</kvorum.root>
             </systemPropertyVariables>
@@ -338,7 +362,7 @@
             <!-- A program's module binds this: its jars stand in target/lib, where the launcher finds them. -->
             <execution>
               <id>program-libraries</id>
-              <phase>package</phase>
+              <phase>none</phase>
               <goals>
                 <goal>copy-dependencies</goal>
               </goals>
@@ -350,13 +374,13 @@
             <!-- The native code of those jars, in files beside them: taken out once, not at every start. -->
             <execution>
               <id>program-native-code</id>
-              <phase>package</phase>
+              <phase>none</phase>
               <goals>
                 <goal>unpack-dependencies</goal>
               </goals>
               <configuration>
                 <includeScope>runtime</includeScope>
-                <includeArtifactIds>rocksdbjni,netty-transport-native-epoll</includeArtifactIds>
+                <includeArtifactIds>rocksdbjni,netty-transport-native-epoll,AmazonCorrettoCryptoProvider</includeArtifactIds>
                 <includes>${native.code}</includes>
                 <fileMappers>
                   <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
@@ -433,7 +457,7 @@
         </file>
       </activation>
       <properties>
-        <native.code>**/librocksdbjni-linux64.so,**/*_x86_64.so</native.code>
+        <native.code>**/librocksdbjni-linux64.so,**/*_x86_64.so,**/libamazon*.so</native.code>
       </properties>
     </profile>
     <profile>
@@ -448,10 +472,11 @@
         </file>
       </activation>
       <properties>
-        <native.code>**/librocksdbjni-linux-aarch64.so,**/*_aarch_64.so</native.code>
+        <native.code>**/librocksdbjni-linux-aarch64.so,**/*_aarch_64.so,**/libamazon*.so</native.code>
+        <native.platform>linux-aarch_64</native.platform>
       </properties>
     </profile>
-    <!-- The compiler's checks: on unless -Dquick leaves them to a later build, for who only wants to run it. -->
+    <!-- The format check, and the class paths that e2e/checks reads. -Dquick leaves them out, for who only wants to run the programs. -->
     <profile>
       <id>checks</id>
       <activation>
@@ -460,37 +485,22 @@
         </property>
       </activation>
       <build>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <artifactId>maven-compiler-plugin</artifactId>
-              <configuration>
-                <showWarnings>true</showWarnings>
-                <failOnWarning>true</failOnWarning>
-                <compilerArgs>
-                  <arg>-Xlint:all,-processing,-serial,-classfile</arg>
-                  <arg>-XDcompilePolicy=simple</arg>
-                  <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-                  <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
-                </compilerArgs>
-                <annotationProcessorPaths>
-                  <path>
-                    <groupId>com.google.errorprone</groupId>
-                    <artifactId>error_prone_core</artifactId>
-                    <version>${errorprone.version}</version>
-                  </path>
-                  <path>
-                    <groupId>com.uber.nullaway</groupId>
-                    <artifactId>nullaway</artifactId>
-                    <version>${nullaway.version}</version>
-                  </path>
-                </annotationProcessorPaths>
-              </configuration>
-            </plugin>
-          </plugins>
-        </pluginManagement>
         <plugins>
+          <plugin>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>test-classpath</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>build-classpath</goal>
+                </goals>
+                <configuration>
+                  <outputFile>${project.build.directory}/test.classpath</outputFile>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>

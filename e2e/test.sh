@@ -47,18 +47,18 @@ install_tools() {
   [ -z "$policy" ] || rm -f "$policy"
 }
 
-# Reads Maven's output: a line for each class that ended, and each failure as soon as it is known.
+# Reads Maven's output: a line for each class that ended, and each failure as soon as it is known. Fails when a JVM of tests died.
 tell_tests() {
-  local classes=$1 done=0 line name counts began=$SECONDS told=0
+  local classes=$1 done=0 line name counts took began=$SECONDS told=0 broken=
   while IFS= read -r line; do
     case $line in
       '['*'] Tests run: '*' -- in '*)
-        name=${line##* -- in io.kvorum.} counts=${line#*Tests run: } told=0
+        name=${line##* -- in io.kvorum.} counts=${line#*Tests run: } took=${line#*Time elapsed: } told=0
         done=$((done + 1))
         [[ $line == *'<<<'* ]] && name+='  FAILED'
         printf '%5s  %3s/%s  %s (%s tests, %s)\n' \
           "$(minutes $((SECONDS - began)))" "$done" "$classes" "$name" "${counts%%,*}" \
-          "$(sed 's/.*Time elapsed: \([0-9.,]* s\).*/\1/' <<<"$line")"
+          "${took%% s*} s"
         ;;
       '[ERROR] '*' <<< '*)
         printf '\n%s\n' "${line#'[ERROR] '}"
@@ -69,7 +69,10 @@ tell_tests() {
         # What keeps tests from running at all.
         case $line in
           '[ERROR] Failed to execute goal '*'There are test failures'* | '[ERROR] Failed to execute goal '*'there are test failures'*) ;;
-          '[ERROR] Failed to execute goal '* | '[ERROR] '*'The forked VM terminated'*) printf '%s\n' "${line#'[ERROR] '}" ;;
+          '[ERROR] Failed to execute goal '* | '[ERROR] '*'The forked VM terminated'*)
+            printf '%s\n' "${line#'[ERROR] '}"
+            broken=yes
+            ;;
         esac
         ;;
       *)
@@ -82,6 +85,7 @@ tell_tests() {
         ;;
     esac
   done
+  [ -z "$broken" ]
 }
 
 # Seconds as `9:41`.
@@ -105,7 +109,7 @@ summarize() {
     done
   done
   for class in "${@:2}"; do
-    [[ " ${reports[*]} " == *[./-]"${class%%#*}".xml\ * ]] || silent+=("${class%%#*}")
+    [[ " ${reports[*]} " == */TEST-"$class".xml\ * ]] || silent+=("${class#io.kvorum.}")
   done
   printf '\n'
   [ ${#silent[@]} = 0 ] || printf 'kvorum: these classes did not run to their end: %s\n' "${silent[*]}"
@@ -118,56 +122,57 @@ summarize() {
     done
   fi
   if [ "$left" -gt 0 ]; then
+    printf 'kvorum: %s tests were left out, of these classes:\n' "$left"
+    grep -l '<skipped' "${reports[@]}" | sed 's/.*\.\([^.]*\)\.xml$/\1/' | sort -u | xargs | fold -sw 110 | sed 's/^/  /'
     missing_packages
-    printf 'kvorum: %s tests were left out, as programs are missing that they use; on Debian, as root:\n  apt-get install %s\n' \
-      "$left" "${packages[*]}"
+    [ ${#packages[@]} = 0 ] || printf 'kvorum: programs are missing; on Debian, as root: apt-get install %s\n' "${packages[*]}"
+    [ "$(id -u)" = 0 ] || printf 'kvorum: the installation of the Debian package is tested only as root\n'
   fi
   printf 'kvorum: %s tests of %s classes ran in %s min\n' $((tests - left)) ${#reports[@]} "$(minutes "$SECONDS")"
   [ "$failed" = 0 ] && [ ${#silent[@]} = 0 ]
 }
 
-# Sets modules to the folders that have a test class of one of these names.
-modules_of() {
-  local class found
-  modules=()
-  for class in "$@"; do
-    found=$(find "$root" -name target -prune -o -path '*/src/test/java/*' -name "${class%%#*}.java" -print -quit)
-    [ -n "$found" ] || fail "there is no test class ${class%%#*}"
-    found=${found#"$root/"}
-    modules+=("${found%%/src/test/*}")
-  done
+# Adds the test classes whose name fits $1 to classes, with their packages, and their folders to modules.
+find_classes() {
+  local file class=
+  while IFS= read -r file; do
+    class=${file#*/src/test/java/} class=${class%.java}
+    classes+=("${class//\//.}") modules+=("${file%%/src/test/*}")
+  done < <(find "$root" \( -name target -o -path "$root/.*" \) -prune -o -path '*/src/test/java/*' -name "$1.java" -printf '%P\n')
+  [ -n "$class" ] || fail "there is no test class $1"
 }
 
 run_tests() {
-  local effort=gate classes=() arguments=() modules=() start jobs
+  local effort=gate names=() classes=() arguments=() modules=() name start status=0
   while [ $# -gt 0 ]; do
     case $1 in
       --long) effort=long ;;
       --soak) effort=soak ;;
       --) arguments=("${@:2}"); break ;;
       -*) fail "test knows no $1; ./kvorum test --help lists what it takes" ;;
-      *) classes+=("$1") ;;
+      *) names+=("$1") ;;
     esac
     shift
   done
-  if [ ${#classes[@]} -gt 0 ]; then
-    modules_of "${classes[@]}"
+  if [ ${#names[@]} -gt 0 ]; then
+    for name in "${names[@]}"; do
+      find_classes "${name%%#*}"
+    done
     local IFS=,
-    arguments+=(-pl "${modules[*]}" -am "-Dtest=${classes[*]}" -Dsurefire.failIfNoSpecifiedTests=false)
+    arguments+=(-pl "${modules[*]}" -am "-Dtest=${names[*]}" -Dsurefire.failIfNoSpecifiedTests=false)
     unset IFS
   else
-    mapfile -t classes < <(find "$root" -name target -prune -o -path '*/src/test/java/*' -name '*Test.java' -printf '%f\n' | sed 's/\.java$//')
+    find_classes '*Test'
   fi
   install_tools
   build checked
   start=$root/target/test.start
   touch "$start"
-  jobs=$(nproc)
-  [ "$jobs" -le 4 ] || jobs=4
   printf 'kvorum: testing; what the tests print stands in MODULE/target/surefire-reports\n'
+  # Three modules at a time: the suite, and two others beside it.
   # The build has compiled the tests, against jars. That the same classes stand in folders now is no reason to compile them again.
-  PATH=$PATH:/usr/sbin KVORUM_BUILD=skip maven test -T "$jobs" -Dmaven.test.failure.ignore -Dmaven.main.skip -Dspotless.check.skip \
+  PATH=$PATH:/usr/sbin KVORUM_BUILD=skip maven test -T 3 --fail-at-end -Dmaven.test.failure.ignore -Dmaven.main.skip -Dquick \
     -Dmaven.compiler.useIncrementalCompilation=false \
-    -Dtest.forks="$jobs" -Deffort="$effort" "${arguments[@]}" | tell_tests "${#classes[@]}" || :
-  summarize "$start" "${classes[@]}"
+    -Deffort="$effort" "${arguments[@]}" | tell_tests "${#classes[@]}" || status=$?
+  summarize "$start" "${classes[@]}" && return "$status"
 }

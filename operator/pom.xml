@@ -75,6 +75,7 @@
         <executions>
           <execution>
             <id>program-libraries</id>
+            <phase>package</phase>
           </execution>
         </executions>
       </plugin>

@@ -78,7 +78,7 @@
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <annotationProcessorPaths combine.children="append">
+          <annotationProcessorPaths>
             <path>
               <groupId>org.openjdk.jmh</groupId>
               <artifactId>jmh-generator-annprocess</artifactId>
@@ -92,6 +92,7 @@
         <executions>
           <execution>
             <id>program-libraries</id>
+            <phase>package</phase>
           </execution>
         </executions>
       </plugin>

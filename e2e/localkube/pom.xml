@@ -68,6 +68,7 @@
         <executions>
           <execution>
             <id>program-libraries</id>
+            <phase>package</phase>
           </execution>
         </executions>
       </plugin>

@@ -12,12 +12,12 @@
   <artifactId>suite</artifactId>
   <name>Kvorum e2e: suite</name>
 
+  <properties>
+    <!-- These tests mostly wait for other processes. -->
+    <test.threads>3</test.threads>
+  </properties>
+
   <dependencies>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
-      <scope>test</scope>
-    </dependency>
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>

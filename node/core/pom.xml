@@ -12,10 +12,6 @@
   <artifactId>node-core</artifactId>
   <name>Kvorum node: core</name>
 
-  <properties>
-    <test.jvm.compilers>-XX:+TieredCompilation</test.jvm.compilers>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
@@ -34,6 +30,10 @@
             <goals>
               <goal>test-jar</goal>
             </goals>
+            <configuration>
+              <!-- Maven looks for this jar also where tests are not compiled. -->
+              <skip>false</skip>
+            </configuration>
           </execution>
         </executions>
       </plugin>

@@ -51,6 +51,7 @@
         <executions>
           <execution>
             <id>program-libraries</id>
+            <phase>package</phase>
           </execution>
         </executions>
       </plugin>

@@ -51,16 +51,6 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Generated code only: no lint, no Error Prone. -->
-      <plugin>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration combine.self="override">
-          <parameters>true</parameters>
-          <compilerArgs>
-            <arg>-Xlint:none</arg>
-          </compilerArgs>
-        </configuration>
-      </plugin>
     </plugins>
   </build>
 </project>

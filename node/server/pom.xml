@@ -78,6 +78,11 @@
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
+      <groupId>software.amazon.cryptools</groupId>
+      <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+      <classifier>${native.platform}</classifier>
+    </dependency>
+    <dependency>
       <groupId>org.rocksdb</groupId>
       <artifactId>rocksdbjni</artifactId>
     </dependency>
@@ -132,9 +137,11 @@
         <executions>
           <execution>
             <id>program-libraries</id>
+            <phase>package</phase>
           </execution>
           <execution>
             <id>program-native-code</id>
+            <phase>package</phase>
           </execution>
         </executions>
       </plugin>

@@ -12,10 +12,6 @@
   <artifactId>node-sim</artifactId>
   <name>Kvorum node: sim</name>
 
-  <properties>
-    <test.jvm.compilers>-XX:+TieredCompilation</test.jvm.compilers>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
@@ -42,6 +38,7 @@
         <executions>
           <execution>
             <id>program-libraries</id>
+            <phase>package</phase>
           </execution>
         </executions>
       </plugin>

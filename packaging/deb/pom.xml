@@ -42,9 +42,11 @@
             <executions>
               <execution>
                 <id>program-libraries</id>
+                <phase>package</phase>
               </execution>
               <execution>
                 <id>program-native-code</id>
+                <phase>package</phase>
               </execution>
               <!-- Node and client share their jars here, and so the order of them. -->
               <execution>

@@ -1,19 +1,20 @@
-package io.kvorum.testkit;
+package io.kvorum.checks;
 
+import static io.kvorum.checks.MavenModule.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import io.kvorum.testkit.ProjectRoot;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /// The rules of the house that a formatter or compiler does not hold, over every source file.
+@Order(1)
 final class StyleTest {
 
   private static final int LONG_METHOD_LINES = 70;
@@ -140,21 +141,7 @@ final class StyleTest {
   }
 
   private static List<Path> sources() {
-    Path root = ProjectRoot.find();
-    var found = new ArrayList<Path>();
-    for (String folder : List.of("node", "crds", "operator", "e2e")) {
-      try (Stream<Path> files = Files.walk(root.resolve(folder))) {
-        files
-            .filter(file -> file.toString().endsWith(".java"))
-            .filter(file -> !root.relativize(file).toString().contains("target/"))
-            .sorted()
-            .forEach(found::add);
-      } catch (IOException e) {
-        throw new UncheckedIOException("cannot list " + folder, e);
-      }
-    }
-    assertThat(found).isNotEmpty();
-    return found;
+    return MavenModule.all().stream().flatMap(module -> module.sources().stream()).toList();
   }
 
   private static List<Line> lines(Path file) {
@@ -164,13 +151,5 @@ final class StyleTest {
       lines.add(new Line(file, i + 1, texts[i]));
     }
     return lines;
-  }
-
-  private static String read(Path file) {
-    try {
-      return Files.readString(file);
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot read " + file, e);
-    }
   }
 }

@@ -1,18 +1,15 @@
-package io.kvorum.suite;
+package io.kvorum.checks;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import io.kvorum.testkit.ProjectRoot;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
-/// The direction of dependencies, over the compiled classes of every module.
+/// The direction of dependencies, over the compiled classes of the product.
+@Order(2)
 final class LayersTest {
 
   private static final JavaClasses ALL = compiled();
@@ -112,26 +109,11 @@ final class LayersTest {
   }
 
   private static JavaClasses compiled() {
-    Path root = ProjectRoot.find();
-    List<Path> folders =
-        Stream.of(
-                "node/core",
-                "node/dns",
-                "node/trust",
-                "node/sim",
-                "node/server",
-                "node/ctl",
-                "crds",
-                "operator",
-                "e2e/localkube",
-                "e2e/bench")
-            .map(module -> root.resolve(module).resolve("target/classes"))
-            .toList();
-    for (Path folder : folders) {
-      if (!Files.isDirectory(folder)) {
-        throw new IllegalStateException(folder + " is missing: run ./kvorum build");
-      }
-    }
-    return new ClassFileImporter().importPaths(folders);
+    return new ClassFileImporter()
+        .importPaths(
+            MavenModule.all().stream()
+                .filter(module -> !module.name().startsWith("e2e/"))
+                .map(MavenModule::classes)
+                .toList());
   }
 }
