@@ -56,7 +56,7 @@ final class PeerChannels {
     if ("https".equals(url.getScheme()) && tls.isPresent()) {
       builder
           .negotiationType(NegotiationType.TLS)
-          .sslContext(new RenewingSslContext(tls.get().dialling()));
+          .sslContext(RenewingSslContext.diallingPeers(tls.get().dialling()));
     } else if ("https".equals(url.getScheme())) {
       builder.negotiationType(NegotiationType.TLS);
     } else {

@@ -25,6 +25,7 @@ record KeyPairFiles(List<X509Certificate> chain, PrivateKey key) {
 
   /// Reads both files and checks that they belong together.
   static KeyPairFiles read(String certificateFlag, String certificate, String keyFlag, String key) {
+    NativeCrypto.prefer();
     var pair =
         new KeyPairFiles(
             ShownChain.of(PemFile.read(certificateFlag, certificate).certificates()),

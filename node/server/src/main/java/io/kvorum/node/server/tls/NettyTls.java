@@ -17,6 +17,7 @@ final class NettyTls {
     System.setProperty(AUTHORITIES, "NONE");
     try {
       Class.forName("io.netty.handler.ssl.JdkSslServerContext");
+      Class.forName("io.netty.handler.ssl.JdkAlpnSslUtils");
     } catch (ClassNotFoundException e) {
       throw new IllegalStateException("Netty is a part of this program", e);
     } finally {

@@ -6,14 +6,30 @@ import io.netty.handler.ssl.SslContext;
 import java.util.List;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSessionContext;
 
 /// A TLS context that asks for the current certificates with each new connection.
 public final class RenewingSslContext extends SslContext {
+  /// What a member offers its peers for key agreement: the curves that [NativeCrypto] computes.
+  /// Every server of TLS 1.3 has the first (RFC 8446, 9.1).
+  private static final String[] OFFERED_GROUPS = {"secp256r1", "secp384r1", "secp521r1"};
+
   private final Supplier<SslContext> current;
+  private final boolean dialsPeers;
 
   public RenewingSslContext(Supplier<SslContext> current) {
+    this(current, false);
+  }
+
+  private RenewingSslContext(Supplier<SslContext> current, boolean dialsPeers) {
     this.current = current;
+    this.dialsPeers = dialsPeers;
+  }
+
+  /// For a member's connections to other members.
+  public static SslContext diallingPeers(Supplier<SslContext> current) {
+    return new RenewingSslContext(current, true);
   }
 
   @Override
@@ -39,7 +55,13 @@ public final class RenewingSslContext extends SslContext {
 
   @Override
   public SSLEngine newEngine(ByteBufAllocator allocator, String peerHost, int peerPort) {
-    return current.get().newEngine(allocator, peerHost, peerPort);
+    SSLEngine engine = current.get().newEngine(allocator, peerHost, peerPort);
+    if (dialsPeers) {
+      SSLParameters parameters = engine.getSSLParameters();
+      parameters.setNamedGroups(OFFERED_GROUPS);
+      engine.setSSLParameters(parameters);
+    }
+    return engine;
   }
 
   @Override
