@@ -6,14 +6,15 @@ node_flags=(
   -XX:+UseSerialGC -Xss512k
   -XX:Tier4InvocationThreshold=20000 -XX:Tier4MinInvocationThreshold=2400 -XX:Tier4CompileThreshold=60000
   -XX:Tier4BackEdgeThreshold=160000 -XX:MaxInlineLevel=9 -XX:FreqInlineSize=120 -XX:InlineSmallCode=1000
-  # A start runs most of its code a few hundred times. Compilers leave it alone until it is seen a thousand times, also what the
-  # cache calls hot.
-  -XX:Tier0InvokeNotifyFreqLog=10 -XX:Tier2InvokeNotifyFreqLog=14
-  -XX:Tier3InvocationThreshold=1000 -XX:Tier3MinInvocationThreshold=500 -XX:Tier3CompileThreshold=5000
+  # What the cache knows gets the quick compiler's code after 256 calls, which most code of a start never has, and goes on
+  # towards the slow compiler after sixteen thousand.
+  -XX:+UnlockDiagnosticVMOptions -XX:Tier0InvokeNotifyFreqLog=8 -XX:Tier2InvokeNotifyFreqLog=14 -XX:Tier2ProfileDelayFactor=50
   # The cache is mapped where it was made for: nothing in it is rewritten, and members share its pages.
-  -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0
+  -XX:ArchiveRelocationMode=0
   # Netty's events for the flight recorder load the recorder.
   -Dio.netty.leakDetection.level=disabled -Dio.netty.jfr.enabled=false
+  # The native code of TLS stands in lib/, and is not unpacked at each start.
+  -Dcom.amazon.corretto.crypto.provider.useExternalLib=true
   # Key stores are in memory alone: who could read one needs not guess its password.
   -Dkeystore.pkcs12.keyPbeIterationCount=1)
 # Unless the heap is the user's affair: a small one, and a quarter of the machine or container at most. Requests, and what is kept
@@ -22,10 +23,11 @@ node_flags=(
 [[ ${KVORUM_JAVA_OPTS:-} =~ -Xm|HeapSize|NewSize|RAMPercentage|GC ]] \
   || node_flags+=(-Xms64m -XX:NewSize=40m -XX:MaxNewSize=40m -XX:SurvivorRatio=6 -XX:TargetSurvivorRatio=90
     -XX:MinRAMPercentage=25 -Dkvorum.heap-growth=64 -XX:MaxHeapFreeRatio=50 -XX:-ShrinkHeapInSteps)
-ctl_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1)
+ctl_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Dio.netty.jfr.enabled=false
+  -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
 # Both do little and shall not take the processor from members for their own compilation.
 operator_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx256m)
-localkube_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx512m)
+localkube_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx512m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote)
 
 # Becomes the Java program $2 of the folder $1: its main class, JVM flags ended by --, its arguments.
 #

@@ -2,30 +2,34 @@
 #
 # A cache holds what the JVM learned from one process: its classes, loaded and linked, and how hot code behaved, by which later
 # processes compile it soon. What that process never did starts slowly everywhere. So it does what members do: it founds a
-# cluster, speaks TLS with its peer and with clients, follows and leads, and serves every kind of request.
+# cluster, speaks TLS with its peer and with clients, follows and leads, takes a member in, and serves every kind of request.
 
-# For the member that learns: the JVM's own thresholds, so that what is hot is known within its seconds.
-learning_flags=(-XX:Tier4InvocationThreshold=5000 -XX:Tier4MinInvocationThreshold=600 -XX:Tier4CompileThreshold=15000
+# For the member that learns. In a rehearsal the quick compiler takes whatever runs a few times, and the slow one nothing: later
+# members then skip the slow tier that counts. In an exercise the slow one has the JVM's own thresholds, to be through in time.
+rehearse_flags=(-XX:Tier0InvokeNotifyFreqLog=5 -XX:Tier3InvocationThreshold=30 -XX:Tier3LoadFeedback=1000
+  -XX:TieredCompileTaskTimeout=10000 -XX:Tier4{Invocation,MinInvocation,Compile,BackEdge}Threshold=1000000000)
+exercise_flags=(-XX:Tier4InvocationThreshold=5000 -XX:Tier4MinInvocationThreshold=600 -XX:Tier4CompileThreshold=15000
   -XX:Tier4BackEdgeThreshold=40000)
 
 # Makes NAME.aot for the programs in the folder $1. The work is $2: `rehearse`, some seconds, or `exercise`, a minute, in which
 # compilers learn, too. The load programs are those of the same folder, or else of the last build.
 # Programs run without caches, so a failure is only told; what a JVM that fails leaves behind goes with the folder.
 train() {
-  local programs=$1 work=$2 tools=$1 folder net pids=() name works= flags=()
+  local programs=$1 work=$2 tools=$1 folder net pids=() name works=
+  local -n learning_flags=${work}_flags
+  rm -f "$programs"/*.aot
   lighten "$programs"
   [ -e "$tools/bench.classpath" ] || tools=$dist/current
-  [ "$work" = rehearse ] || flags=("${learning_flags[@]}")
   folder=$(mktemp -d)
   trap 'kill -KILL "${pids[@]}" 2>/dev/null || :; rm -rf "$folder"' EXIT
   trap 'exit 130' INT
   net=127.$((RANDOM % 200 + 20)).$((RANDOM % 250 + 1))
   printf 'kvorum: preparing fast starts: a cluster at work\n' >&2
-  trainee 1 "${flags[@]}" -XX:AOTCacheOutput="$folder/node.aot" -Dkvorum.jvm-ends=true
-  trainee 2
+  trainee 1 "${learning_flags[@]}" -XX:AOTCacheOutput="$folder/node.aot" -Dkvorum.jvm-ends=true
+  trainee 2 -XX:TieredStopAtLevel=1
   (await 60 trainee_serves 1 && await 60 trainee_serves 2 && "$work") </dev/null >"$folder/log" 2>&1 &
   pids+=($!)
-  sleep 180 </dev/null >/dev/null 2>&1 &
+  timeout 300 sleep infinity </dev/null >/dev/null 2>&1 9>&- &
   pids+=($!)
   # For the work, for a member that ended, or until it takes too long.
   wait -n "${pids[@]}" && works=yes
@@ -46,7 +50,7 @@ train() {
 lighten() {
   local jars
   IFS=: read -ra jars <<<"$(<"$1/node.classpath"):$(<"$1/ctl.classpath")"
-  (cd "$1" && "$JAVA_HOME/bin/java" "$root/packaging/Lighten.java" "${jars[@]}")
+  (cd "$1" && "$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 "$root/packaging/Lighten.java" "${jars[@]}")
 }
 
 # Starts member $1 of the two, with these JVM flags more.
@@ -56,11 +60,11 @@ trainee() {
   (
     cd "$folder"
     run "$programs" node io.kvorum.node.server.Main "${node_flags[@]}" "$@" -- \
-      --name "train$number" --data-dir "$folder/data$number" --auto-tls --peer-auto-tls \
+      --name "train$number" --data-dir "$folder/data$number" --auto-tls --peer-auto-tls --enable-v2 \
       --initial-cluster "train1=https://$net.1:2380,train2=https://$net.2:2380" \
       --listen-peer-urls "https://$net.$number:2380" --initial-advertise-peer-urls "https://$net.$number:2380" \
-      --listen-client-urls "https://$net.$number:2379" --advertise-client-urls "https://$net.$number:2379"
-  ) </dev/null >"$folder/log$number" 2>&1 &
+      --listen-client-urls "https://$net.$number:2379,http://$net.$number:2379" --advertise-client-urls "https://$net.$number:2379"
+  ) </dev/null >"$folder/log$number" 2>&1 9>&- &
   pids+=($!)
 }
 
@@ -70,12 +74,27 @@ trainee_serves() {
 
 # A moment of everything: the classes.
 rehearse() {
-  client learn put key value
+  local page
+  teach_client &
   lead 2
+  load 1 mixed --read-ratio 0.5 --total 100
   lead 1
-  load 1 mixed --read-ratio 0.5 --duration 1 &
-  load 1 watch --watchers 10 --streams 2 --clients 1 --total 50 &
-  load 1 lock --total 50 &
+  load 1 watch --watchers 10 --streams 2 --clients 1 --total 50
+  for page in metrics version livez readyz v2/keys; do
+    ask 1 "$page"
+  done
+  for _ in {1..32}; do
+    ask 1 health
+    ask 1 v3/kv/txn '{"compare":[{"key":"aw=="}],"success":[{"requestPut":{"key":"aw=="}}],"failure":[{"requestDeleteRange":{"key":"aw=="}}]}'
+  done
+  ask 1 v3/lease/grant '{"ID":1,"TTL":60}'
+  ask 1 v3/lease/keepalive '{"ID":1}'
+  ask 1 v3/lock/lock '{"name":"bA==","lease":1}'
+  ask 1 v3/lease/revoke '{"ID":1}'
+  ask 1 v3/kv/compaction '{"revision":2}'
+  ask 1 v3/cluster/member/list '{}'
+  [[ $(ask 1 v3/cluster/member/add '{"peerURLs":["https://'"$net"'.3:2380"],"isLearner":true}') =~ \"ID\":\"[0-9]+\" ]] \
+    && ask 1 v3/cluster/member/remove "{$BASH_REMATCH}"
   wait
 }
 
@@ -92,25 +111,27 @@ exercise() {
   done
 }
 
-# The command-line client with these words; `learn` before them makes its cache.
-client() {
-  local learning=()
-  if [ "$1" = learn ]; then
-    learning=(-XX:AOTCacheOutput="$folder/ctl.aot")
-    shift
-  fi
-  (
-    cd "$folder"
-    run "$programs" ctl io.kvorum.node.ctl.Main "${ctl_flags[@]}" "${learning[@]}" -- \
-      --endpoints "https://$net.1:2379,https://$net.2:2379" --insecure-transport=false --insecure-skip-tls-verify "$@"
-  )
+# Makes the cache of the command-line client.
+teach_client() {
+  cd "$folder"
+  run "$programs" ctl io.kvorum.node.ctl.Main "${ctl_flags[@]}" -XX:AOTCacheOutput="$folder/ctl.aot" -- \
+    --endpoints "https://$net.1:2379" --insecure-transport=false --insecure-skip-tls-verify \
+    --dial-timeout 60s --command-timeout 60s put key value
 }
 
-# Has member $1 lead.
+# Prints what member $1 answers over HTTP at the path $2; with a body $3 it is a POST.
+ask() {
+  local body=${3:-} method=${3:+POST}
+  {
+    printf '%s /%s HTTP/1.0\r\nContent-Length: %s\r\n\r\n%s' "${method:-GET}" "$2" ${#body} "$body" >&3
+    cat <&3
+  } 3<>"/dev/tcp/$net.$1/2379"
+}
+
+# Has member $1 lead, unless it does.
 lead() {
-  local id
-  id=$(client member list | sed -n "s/^\([0-9a-f]*\), [a-z]*, train$1,.*/\1/p")
-  client move-leader "$id" || :
+  [[ $(ask "$1" v3/maintenance/status '{}') =~ \"member_id\":(\"[0-9]+\") ]] \
+    && ask $((3 - $1)) v3/maintenance/transfer-leadership "{\"targetID\":${BASH_REMATCH[1]}}"
 }
 
 # One load program on member $1.
