@@ -350,6 +350,10 @@
                 junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$OrderAnnotation
               </configurationParameters>
             </properties>
+            <environmentVariables>
+              <!-- Under the locale of a fresh machine, C, Java garbles the arguments that it gives to programs. -->
+              <LC_ALL>C.UTF-8</LC_ALL>
+            </environmentVariables>
             <systemPropertyVariables>
               <kvorum.root>${maven.multiModuleProjectDirectory}</kvorum.root>
             </systemPropertyVariables>
