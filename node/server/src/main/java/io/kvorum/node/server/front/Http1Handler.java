@@ -10,6 +10,7 @@ import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
@@ -17,6 +18,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
+import io.netty.util.AsciiString;
 import io.netty.util.ReferenceCountUtil;
 import java.util.HashMap;
 import java.util.Locale;
@@ -138,9 +140,17 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     }
   }
 
+  /// As in etcd, the first `Connection` header decides for a client of HTTP/1.0.
+  private static boolean wantsKeepAlive(HttpRequest request) {
+    String first = request.headers().get(HttpHeaderNames.CONNECTION, "");
+    return request.protocolVersion().isKeepAliveDefault()
+        ? HttpUtil.isKeepAlive(request)
+        : AsciiString.containsIgnoreCase(first, HttpHeaderValues.KEEP_ALIVE);
+  }
+
   private void begin(ChannelHandlerContext ctx, HttpRequest request) {
     DecoderResult result = request.decoderResult();
-    boolean keepAlive = result.isSuccess() && HttpUtil.isKeepAlive(request);
+    boolean keepAlive = result.isSuccess() && wantsKeepAlive(request);
     var begun = new Http1Exchange(this, ctx, request, keepAlive);
     exchange = begun;
     if (result.isFailure()) {
