@@ -51,7 +51,7 @@ final class RocksDamageTest {
     DEFRAGMENTATION;
 
     /// What it finds; the last two hand the rows on, and find nothing by themselves.
-    List<byte[]> read(RocksStore store, Path path) throws IOException {
+    List<byte[]> read(RocksStore store, Path sent) throws IOException {
       List<byte[]> keys = IntStream.range(0, ROWS).mapToObj(RocksDamageTest::key).toList();
       return switch (this) {
         case GET -> keys.stream().map(key -> store.latest().get(Space.LIVE, key)).toList();
@@ -67,7 +67,7 @@ final class RocksDamageTest {
           }
         }
         case SENT_FILES -> {
-          for (Path table : tables(path)) {
+          for (Path table : tables(sent)) {
             store.check(table);
           }
           yield List.of();
@@ -151,6 +151,9 @@ final class RocksDamageTest {
   private Set<Reading> failing(Path damaged, List<byte[]> written, String what) throws IOException {
     Set<Reading> failed = EnumSet.noneOf(Reading.class);
     told.clear();
+    // What is sent stands apart, as in a checkpoint: the store deletes files that it has merged.
+    Path sent = damaged.resolveSibling(damaged.getFileName() + "-sent");
+    RocksHome.copy(damaged, sent);
     RocksStore store;
     try {
       store = RocksStore.open(damaged, RocksHome.SMALL, told::add);
@@ -161,7 +164,7 @@ final class RocksDamageTest {
     for (Reading reading : Reading.values()) {
       String which = reading + ", " + what;
       try {
-        List<byte[]> found = reading.read(store, damaged);
+        List<byte[]> found = reading.read(store, sent);
         assertThat(found.isEmpty() || Arrays.deepEquals(found.toArray(), written.toArray()))
             .as(which)
             .isTrue();
