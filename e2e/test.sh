@@ -78,6 +78,7 @@ tell_tests() {
       *)
         # Where it happened is for the report; what was wrong stands here whole.
         [[ $line != $'\tat '* ]] || told=0
+        [[ $line != 'Caused by: '* ]] || told=40
         if [ "$told" -gt 0 ]; then
           printf '    %s\n' "$line"
           told=$((told - 1))
