@@ -30,7 +30,6 @@ record Kubectl(Path program, int minor) {
 
   /// One program of each kind that this machine has, as `kubectl` or `kubectl-current`.
   static List<Kubectl> all() {
-    Program.needs("kubectl");
     var found = new ArrayList<Kubectl>();
     for (String name : List.of("kubectl", "kubectl-current")) {
       onPath(name).ifPresent(program -> addOther(found, program));

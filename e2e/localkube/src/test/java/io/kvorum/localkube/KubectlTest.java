@@ -1,6 +1,7 @@
 package io.kvorum.localkube;
 
 import io.kvorum.testkit.Golden;
+import io.kvorum.testkit.Program;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -31,6 +32,7 @@ final class KubectlTest {
 
   @BeforeAll
   void makeHome() throws Exception {
+    Program.needs("kubectl");
     Files.createDirectories(folder.resolve("state/home"));
   }
 
