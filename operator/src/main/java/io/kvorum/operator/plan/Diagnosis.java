@@ -2,6 +2,7 @@ package io.kvorum.operator.plan;
 
 import io.kvorum.operator.plan.PodState.NodeState;
 import java.util.List;
+import java.util.Set;
 
 /// Judges a member that is not well.
 ///
@@ -11,6 +12,9 @@ final class Diagnosis {
 
   /// With this code a store ends that finds an empty data directory under an identity in use.
   static final int EXIT_IDENTITY_LOST = 64;
+
+  /// With these a member ends whose log or state is damaged, or differs from that of the others.
+  private static final Set<Integer> EXIT_DAMAGED = Set.of(66, 67);
 
   private final Desired desired;
   private final List<String> provenTemplates;
@@ -114,6 +118,10 @@ final class Diagnosis {
     if (pod.ready()) {
       return new Verdict.NeverReplaced(
           "Kubernetes finds it ready and the operator cannot reach it");
+    }
+    if (EXIT_DAMAGED.contains(pod.exitCode().orElse(0))
+        && provenTemplates.contains(pod.template())) {
+      return new Verdict.Failed("its data is damaged");
     }
     if (pod.restarts() < desired.failurePolicy().crashLoopRestarts()) {
       return new Verdict.Recovering("it starts");
