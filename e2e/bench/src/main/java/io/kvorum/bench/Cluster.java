@@ -6,6 +6,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
+import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.MemberAddRequest;
@@ -221,6 +222,24 @@ final class Cluster implements AutoCloseable {
         LockSupport.parkNanos(POLL_NANOS);
       }
     }
+  }
+
+  /// Compacts the history up to a revision, unless that is 0.
+  ///
+  /// @return the present revision
+  long compact(long revision) {
+    Endpoint leader = leader();
+    if (revision > 0) {
+      var request = CompactionRequest.newBuilder().setRevision(revision).build();
+      var _ =
+          FirstAnswer.once(
+              leader,
+              channel ->
+                  KVGrpc.newBlockingStub(channel)
+                      .withDeadlineAfter(1, TimeUnit.MINUTES)
+                      .compact(request));
+    }
+    return status(leader).getHeader().getRevision();
   }
 
   private static long count(Endpoint endpoint) {

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 
 /// Resident memory over minutes of puts, with watchers of some of the keys, and behind them: what a
-/// run of seconds does not show.
+/// run of seconds does not show. History is compacted as it goes, or it would outgrow any quota.
 record MemoryScenario(int members) implements Scenario {
 
   static final String NAME = "memory";
@@ -14,7 +14,9 @@ record MemoryScenario(int members) implements Scenario {
   private static final int CLIENTS = 100;
   private static final int CONNECTIONS = 10;
   private static final int WATCHING = 1;
-  private static final int SAMPLES = 10;
+  private static final int SAMPLES = 12;
+
+  private static final Duration HISTORY = Duration.ofMinutes(1);
 
   /// Of the whole length, behind the load.
   private static final int REST_SHARE = 5;
@@ -27,7 +29,6 @@ record MemoryScenario(int members) implements Scenario {
   @Override
   public void run(Run run) {
     Settings settings = run.settings();
-    Duration step = settings.memory().dividedBy(SAMPLES);
     try (Cluster cluster = run.start(members)) {
       List<Endpoint> leader = List.of(cluster.leader());
       try (var watching = new Connections(leader, WATCHING);
@@ -39,16 +40,35 @@ record MemoryScenario(int members) implements Scenario {
           var plan = Plan.during(CLIENTS, settings.memory());
           var load =
               CompletableFuture.supplyAsync(() -> watches.run(putting, plan, settings.valueSize()));
-          for (int sample = 1; sample <= SAMPLES; sample++) {
-            LockSupport.parkNanos(step.toNanos());
-            add(run, cluster, " after %s of puts", step.multipliedBy(sample));
-          }
+          sample(run, cluster);
           LoadScenario.checkAll(load.join().puts());
         }
       }
       Duration rest = settings.memory().dividedBy(REST_SHARE);
-      LockSupport.parkNanos(rest.toNanos());
+      parkUntil(System.nanoTime() + rest.toNanos());
       add(run, cluster, " %s later", rest);
+    }
+  }
+
+  private void sample(Run run, Cluster cluster) {
+    Duration step = run.settings().memory().dividedBy(SAMPLES);
+    long began = System.nanoTime();
+    Duration compaction = HISTORY;
+    long revision = 0;
+    for (int sample = 1; sample <= SAMPLES; sample++) {
+      Duration due = step.multipliedBy(sample);
+      for (; compaction.compareTo(due) < 0; compaction = compaction.plus(HISTORY)) {
+        parkUntil(began + compaction.toNanos());
+        revision = cluster.compact(revision);
+      }
+      parkUntil(began + due.toNanos());
+      add(run, cluster, " after %s of puts", due);
+    }
+  }
+
+  private static void parkUntil(long nanos) {
+    while (nanos - System.nanoTime() > 0) {
+      LockSupport.parkNanos(nanos - System.nanoTime());
     }
   }
 
