@@ -1,6 +1,7 @@
 package io.kvorum.node.core.kv;
 
-/// A walk up the keys of a keyspace. It stands before the first one until `next`.
+/// A walk up the keys of a keyspace. It stands before the first one until `next`, and reads nothing
+/// until then: a read may fail, and nobody can close a walk that was never made.
 interface KeyWalk extends AutoCloseable {
 
   /// Moves to the next key; false when there is none.

@@ -89,6 +89,7 @@ record PastKeys(PresentKeys present, long revision, long current) implements Key
     private final KeyWalk live;
     private final KvStore.Cursor versions;
     private final long revision;
+    private boolean begun;
 
     /// Where each of the two stands; null behind its end.
     private @Nullable Bytes liveKey;
@@ -108,12 +109,15 @@ record PastKeys(PresentKeys present, long revision, long current) implements Key
                   Space.VERSIONS,
                   Rows.versionsOf(range.start()),
                   end == null ? null : Rows.versionsOf(end));
-      liveKey = live.next() ? live.key() : null;
-      versionsKey = versions.next() ? Rows.userKey(versions.key()) : null;
     }
 
     @Override
     public boolean next() {
+      if (!begun) {
+        begun = true;
+        liveKey = live.next() ? live.key() : null;
+        versionsKey = versions.next() ? Rows.userKey(versions.key()) : null;
+      }
       while (liveKey != null || versionsKey != null) {
         Bytes next = least(liveKey, versionsKey);
         Stored found = null;

@@ -390,6 +390,7 @@ final class Workspace implements Keyspace {
 
     private final KeyWalk live;
     private final Iterator<Map.Entry<Bytes, Cell>> over;
+    private boolean begun;
     private @Nullable Bytes liveKey;
     private Map.@Nullable Entry<Bytes, Cell> overEntry;
 
@@ -401,13 +402,13 @@ final class Workspace implements Keyspace {
     OverlaidWalk(KeyWalk live, NavigableMap<Bytes, Cell> over) {
       this.live = live;
       this.over = over.entrySet().iterator();
-      stepLive();
       stepOver();
     }
 
     @Override
     public boolean next() {
-      if (key != null && stored == null) {
+      if (!begun || (key != null && stored == null)) {
+        begun = true;
         stepLive();
       }
       key = null;

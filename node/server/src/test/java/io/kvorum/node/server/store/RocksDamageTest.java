@@ -205,7 +205,7 @@ final class RocksDamageTest {
         .orElseThrow();
   }
 
-  private static List<Path> tables(Path path) throws IOException {
+  static List<Path> tables(Path path) throws IOException {
     try (Stream<Path> files = Files.list(path)) {
       return files.filter(RocksStore::isTable).toList();
     }
