@@ -444,7 +444,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
       Accounts accounts = backend.accounts();
       if (!accounts.enabled()) {
         fail(ApiError.AUTH_NOT_ENABLED);
-      } else if (!passwords.offerComparison(this::isOpen, () -> compare(accounts))) {
+      } else if (!passwords.offerComparison(remote, this::isOpen, () -> compare(accounts))) {
         fail(ApiError.TOO_MANY_REQUESTS);
       }
     }

@@ -2,17 +2,22 @@ package io.kvorum.node.server.auth;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import at.favre.lib.crypto.bcrypt.LongPasswordStrategies;
+import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
-import java.util.concurrent.ArrayBlockingQueue;
+import java.util.LongSummaryStatistics;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.PriorityBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// Hashes passwords and compares them with their hashes. Both take a tenth of a second of a core by
 /// design, so they have threads of their own, and only so many may wait. Those who are known don't
-/// wait behind those who say who they are.
+/// wait behind those who say who they are, and connections take turns.
 final class Passwords implements AutoCloseable {
   /// What bcrypt takes of a password.
   static final int MAX_BYTES = 72;
@@ -41,6 +46,8 @@ final class Passwords implements AutoCloseable {
   /// takes does not tell who exists.
   private final String nobodysHash;
 
+  private long offered;
+
   Passwords(int cost) {
     this.cost = cost;
     this.hasher =
@@ -59,14 +66,30 @@ final class Passwords implements AutoCloseable {
             count,
             1,
             TimeUnit.MINUTES,
-            new ArrayBlockingQueue<>(MAX_WAITING),
+            new PriorityBlockingQueue<>(),
             Thread.ofPlatform().name(name, 0).daemon().factory());
     threads.allowCoreThreadTimeOut(true);
     return threads;
   }
 
   /// What is done for a caller who may leave before its turn.
-  private record Work(BooleanSupplier wanted, Runnable task) implements Runnable {
+  ///
+  /// @param round in each round a connection has one turn
+  private record Work(
+      @Nullable SocketAddress origin,
+      long round,
+      long number,
+      BooleanSupplier wanted,
+      Runnable task)
+      implements Runnable, Comparable<Work> {
+
+    @Override
+    public int compareTo(Work other) {
+      return round == other.round
+          ? Long.compare(number, other.number)
+          : Long.compare(round, other.round);
+    }
+
     @Override
     public void run() {
       if (wanted.getAsBoolean()) {
@@ -78,25 +101,38 @@ final class Passwords implements AutoCloseable {
   /// Runs work that calls `matches`, if it is still wanted then.
   ///
   /// @return false if too much waits
-  boolean offerComparison(BooleanSupplier wanted, Runnable task) {
-    return offer(comparing, new Work(wanted, task));
+  boolean offerComparison(@Nullable SocketAddress origin, BooleanSupplier wanted, Runnable task) {
+    return offer(comparing, origin, wanted, task);
   }
 
   /// As `offerComparison`, for work that calls `hash`.
   boolean offerHashing(BooleanSupplier wanted, Runnable task) {
-    return offer(hashing, new Work(wanted, task));
+    return offer(hashing, null, wanted, task);
   }
 
-  private static boolean offer(ThreadPoolExecutor threads, Work work) {
-    if (threads.getQueue().remainingCapacity() == 0) {
-      threads
-          .getQueue()
-          .removeIf(other -> other instanceof Work(var wanted, _) && !wanted.getAsBoolean());
+  /// A connection leaves as many places free as it has taken.
+  private synchronized boolean offer(
+      ThreadPoolExecutor threads,
+      @Nullable SocketAddress origin,
+      BooleanSupplier wanted,
+      Runnable task) {
+    Queue<Runnable> waiting = threads.getQueue();
+    waiting.removeIf(other -> !((Work) other).wanted().getAsBoolean());
+    LongSummaryStatistics own =
+        waiting.stream()
+            .map(Work.class::cast)
+            .filter(other -> Objects.equals(other.origin(), origin))
+            .mapToLong(Work::round)
+            .summaryStatistics();
+    long current = waiting.peek() instanceof Work next ? next.round() : 0;
+    if (waiting.size() + own.getCount() >= MAX_WAITING) {
+      return false;
     }
     try {
-      threads.execute(work);
+      threads.execute(
+          new Work(origin, Math.max(current, own.getMax()) + 1, offered++, wanted, task));
       return true;
-    } catch (RejectedExecutionException full) {
+    } catch (RejectedExecutionException closed) {
       return false;
     }
   }

@@ -2,30 +2,32 @@ package io.kvorum.node.server.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.net.InetSocketAddress;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Who waits for whom while strangers sign in.
 @Timeout(600)
 final class PasswordsTest {
 
-  private final CountDownLatch busy = new CountDownLatch(1);
+  private final Semaphore turns = new Semaphore(0);
   private final BlockingQueue<String> done = new LinkedBlockingQueue<>();
 
   /// Strangers, until no more of them may wait.
   private void crowd(Passwords passwords, AtomicBoolean there) {
-    while (passwords.offerComparison(there::get, () -> compare("a stranger"))) {}
+    while (passwords.offerComparison(new InetSocketAddress(1), there::get, this::compare)) {}
   }
 
-  private void compare(String who) {
+  private void compare() {
     try {
-      busy.await();
-      done.add(who);
+      turns.acquire();
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();
     }
@@ -35,21 +37,21 @@ final class PasswordsTest {
     return String.valueOf(done.poll(2, TimeUnit.MINUTES));
   }
 
-  @Test
-  void strangersWhoHaveGone_keepNobodyWaiting() throws Exception {
+  /// Those who have gone came by the connection that root uses; those who stay, by another.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void strangers_keepNobodyWaiting(boolean stay) throws Exception {
     var there = new AtomicBoolean(true);
     try (var passwords = new Passwords(4)) {
       crowd(passwords, there);
-      there.set(false);
-      assertThat(passwords.offerComparison(() -> true, () -> compare("root"))).isTrue();
-      busy.countDown();
-      // Those whose turn it was are served to the end.
-      String next = next();
-      while (next.equals("a stranger")) {
-        next = next();
-      }
-      assertThat(next).isEqualTo("root");
-      assertThat(done.size()).isLessThan(Runtime.getRuntime().availableProcessors());
+      there.set(stay);
+
+      var origin = new InetSocketAddress(stay ? 2 : 1);
+      assertThat(passwords.offerComparison(origin, () -> true, () -> done.add("root"))).isTrue();
+      // Those whose turn it was are served to the end, and so are the first two in line.
+      turns.release(Runtime.getRuntime().availableProcessors() + 2);
+
+      assertThat(next()).isEqualTo("root");
     }
   }
 
