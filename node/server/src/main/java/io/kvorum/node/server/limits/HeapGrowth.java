@@ -18,6 +18,12 @@ public final class HeapGrowth {
   /// So many times its usual bound the heap may grow while large answers are under way.
   private static final int PATIENCE = 8;
 
+  /// Looks after which a heap that has stayed large is collected again: what was alive may be gone.
+  /// The wait doubles each time.
+  private static final int FIRST_WAIT = 60;
+
+  private static final int LONGEST_WAIT = 16 * FIRST_WAIT;
+
   private final long step;
   private final LongSupplier size;
   private final LongSupplier answers;
@@ -26,12 +32,17 @@ public final class HeapGrowth {
   /// A larger heap is collected, answers aside.
   private long bound;
 
+  private final long firstBound;
+  private int wait = FIRST_WAIT;
+  private int looks;
+
   HeapGrowth(long step, LongSupplier size, LongSupplier answers, Runnable collection) {
     this.step = step;
     this.size = size;
     this.answers = answers;
     this.collection = collection;
     setBound();
+    firstBound = bound;
   }
 
   /// Of this process.
@@ -49,7 +60,10 @@ public final class HeapGrowth {
   public void look() {
     long underWay = answers.getAsLong();
     long rest = size.getAsLong() - underWay;
-    if (rest > (underWay < step ? bound : PATIENCE * bound)) {
+    boolean grown = rest > (underWay < step ? bound : PATIENCE * bound);
+    if (grown || (rest > firstBound && underWay < step && ++looks >= wait)) {
+      wait = grown ? FIRST_WAIT : Math.min(2 * wait, LONGEST_WAIT);
+      looks = 0;
       collection.run();
       setBound();
     }

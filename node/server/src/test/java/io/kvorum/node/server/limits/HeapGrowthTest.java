@@ -46,6 +46,28 @@ final class HeapGrowthTest {
     assertThat(collections).isEqualTo(2);
   }
 
+  @Test
+  void whatLivedAtAPeak_isGivenBackAfterIt() {
+    alive = 500;
+    size = 500;
+    lookForMinutes(60);
+    assertThat(collections).isLessThan(10);
+
+    alive = 100;
+    lookForMinutes(16);
+    assertThat(size).isEqualTo(100);
+
+    collections = 0;
+    lookForMinutes(60);
+    assertThat(collections).isZero();
+  }
+
+  private void lookForMinutes(int minutes) {
+    for (int second = 0; second < 60 * minutes; second++) {
+      growth.look();
+    }
+  }
+
   /// Their collection would move them for nothing.
   @Test
   void largeAnswers_areWaitedFor() {
