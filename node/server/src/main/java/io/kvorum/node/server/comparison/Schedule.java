@@ -12,10 +12,15 @@ final class Schedule {
   /// that costs each about a hundredth of a processor.
   private static final long REST = 100;
 
+  /// The first comparison waits no longer: by then the clients of a restarted member are back.
+  private static final long LONGEST_FIRST_REST_NANOS = 10_000_000_000L;
+
   private final MemberConfig.Comparisons when;
 
   /// When the last comparison ended, or this member began.
   private long endedNanos;
+
+  private long longestRestNanos = LONGEST_FIRST_REST_NANOS;
 
   /// The compact revision at the last comparison that found something out; before the first one
   /// there is none such.
@@ -35,12 +40,15 @@ final class Schedule {
     long interval = when.interval().toNanos();
     return (accused && rested >= cost)
         || (interval > 0 && rested >= interval)
-        || (when.byItself() && compactRevision != comparedAt && rested >= REST * cost);
+        || (when.byItself()
+            && compactRevision != comparedAt
+            && rested >= Math.min(REST * cost, longestRestNanos));
   }
 
   /// @param compactRevision the one before the comparison
   void ended(long nowNanos, Verdict verdict, long compactRevision) {
     endedNanos = nowNanos;
+    longestRestNanos = Long.MAX_VALUE;
     if (!(verdict instanceof Verdict.Unknown)) {
       comparedAt = compactRevision;
     }

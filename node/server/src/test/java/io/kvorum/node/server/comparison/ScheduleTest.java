@@ -21,9 +21,9 @@ final class ScheduleTest {
   @Test
   void afterAStart_andAfterEachCompaction_onceThatIsCheap() {
     var schedule = new Schedule(BY_ITSELF, at(0));
-    assertThat(schedule.isDue(at(99), false, 0, BYTES)).isFalse();
+    assertThat(schedule.isDue(at(9), false, 0, BYTES)).isFalse();
     assertThat(schedule.isDue(at(1), false, 0, BYTES / 100)).isTrue();
-    assertThat(schedule.isDue(at(100), false, 0, BYTES)).isTrue();
+    assertThat(schedule.isDue(at(10), false, 0, 1_000 * BYTES)).isTrue();
     schedule.ended(at(101), AGREED, 0);
     assertThat(schedule.isDue(at(1_000_000), false, 0, BYTES)).isFalse();
 
