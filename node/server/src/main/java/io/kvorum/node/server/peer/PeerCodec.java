@@ -2,6 +2,7 @@ package io.kvorum.node.server.peer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.kvorum.node.core.Invariant;
 import io.kvorum.node.core.kv.CommandCodec;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.EntryType;
@@ -156,6 +157,15 @@ final class PeerCodec {
   ///
   /// @throws IllegalArgumentException if it holds nothing this version knows
   static PeerMessage read(Letter letter) {
+    try {
+      return readBody(letter);
+    } catch (Invariant.Violation impossible) {
+      // The sender has broken the rule, and nothing has happened here yet.
+      throw new IllegalArgumentException(impossible.getMessage(), impossible);
+    }
+  }
+
+  private static PeerMessage readBody(Letter letter) {
     return switch (letter.getBodyCase()) {
       case FORWARD -> read(letter.getForward());
       case FORWARD_MEMBERSHIP -> {

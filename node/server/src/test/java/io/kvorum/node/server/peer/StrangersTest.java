@@ -13,6 +13,7 @@ import io.kvorum.node.proto.peer.Parcel;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.server.LocalCluster;
 import io.kvorum.node.server.peer.PeerHeaders.Sender;
+import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Loopback;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class StrangersTest {
 
   private static final int PORT = 2380;
-  private static final int HELLOS = 300;
+  private static final int HELLOS = Effort.choose(300, 2_000);
 
   @TempDir Path folder;
 
