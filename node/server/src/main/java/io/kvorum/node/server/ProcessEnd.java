@@ -34,10 +34,14 @@ final class ProcessEnd {
   private ProcessEnd() {}
 
   /// Ends the process at once.
-  @SuppressWarnings("restricted") // The launcher lets this program call native code.
   static void now(int code) {
     System.out.flush();
     System.err.flush();
+    exit(code);
+  }
+
+  @SuppressWarnings("restricted") // The launcher lets this program call native code.
+  private static void exit(int code) {
     try {
       Linker linker = Linker.nativeLinker();
       MethodHandle exit =
@@ -56,7 +60,7 @@ final class ProcessEnd {
 
   /// Ends the process once it has said why, or can't.
   static void now(int code, String why) {
-    in(LAST_WORDS_NANOS, () -> now(code));
+    in(LAST_WORDS_NANOS, () -> exit(code));
     LOG.warn(why);
     now(code);
   }
