@@ -117,6 +117,7 @@ final class HostileClientsTest {
   @Test
   void connectionsWithoutEnd_leaveTheStoreItsFiles() throws IOException {
     MemberProcess member = MemberProcess.named("infra0", folder, "localhost");
+    String metrics = "http://" + member.address() + ":" + MemberProcess.METRICS_PORT;
     var open = new ArrayList<Socket>();
     ManagedChannel client = NettyChannelBuilder.forTarget(member.endpoint()).usePlaintext().build();
     try (member) {
@@ -127,6 +128,7 @@ final class HostileClientsTest {
                   member
                       .flags("--", true, "infra0=" + member.peerUrl(), "new")
                       .toArray(String[]::new))
+              .with("--listen-metrics-urls=" + metrics)
               .environment("KVORUM_BUILD", "skip"));
       member.awaitHealthy();
       put(client);
@@ -137,6 +139,7 @@ final class HostileClientsTest {
         put(client);
       }
       assertThat(member.program().errors()).containsOnlyOnce("refusing connections of clients");
+      assertThat(Http.get(metrics + "/livez").status()).isEqualTo(200);
     } finally {
       client.shutdownNow();
       for (Socket socket : open) {

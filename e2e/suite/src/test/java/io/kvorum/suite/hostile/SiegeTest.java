@@ -41,11 +41,12 @@ import org.junit.jupiter.api.io.TempDir;
 /// Three members whose ports for clients, members and metrics a hostile client attacks, while a
 /// polite one puts and reads: in plaintext, then with TLS. In the end all of them live and have the
 /// same content.
-@Timeout(value = 30, unit = TimeUnit.MINUTES)
+@Timeout(value = 90, unit = TimeUnit.MINUTES)
 final class SiegeTest {
 
   /// Of each of the two sieges.
-  private static final int SECONDS = Effort.choose(15, 300);
+  private static final int SECONDS =
+      Effort.wanted() == Effort.SOAK ? 1_800 : Effort.choose(15, 300);
 
   private static final int MEMBERS = 3;
 

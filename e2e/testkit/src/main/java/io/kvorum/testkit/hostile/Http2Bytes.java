@@ -1,12 +1,15 @@
 package io.kvorum.testkit.hostile;
 
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 
 /// Writes HTTP/2 frames by hand, right or wrong as its caller likes.
-final class Http2Bytes {
+public final class Http2Bytes {
 
   static final byte[] PREFACE =
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -19,9 +22,10 @@ final class Http2Bytes {
   static final int WINDOW_UPDATE = 8;
   static final int CONTINUATION = 9;
 
-  static final int END_STREAM = 1;
+  public static final int END_STREAM = 1;
   static final int END_HEADERS = 4;
 
+  private static final int MAX_FRAME_BYTES = 16_384;
   private static final short INITIAL_WINDOW_SIZE = 4;
 
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -41,13 +45,13 @@ final class Http2Bytes {
   }
 
   /// Tells how much may be sent on each stream.
-  Http2Bytes initialWindow(int bytes) {
+  public Http2Bytes initialWindow(int bytes) {
     return frame(
         SETTINGS, 0, 0, ByteBuffer.allocate(6).putShort(INITIAL_WINDOW_SIZE).putInt(bytes).array());
   }
 
   /// The head of a gRPC call.
-  Http2Bytes call(int stream, String method, List<String> moreHeaders) {
+  public Http2Bytes call(int stream, String method, List<String> moreHeaders) {
     var block = new ByteArrayOutputStream();
     List<String> usual =
         List.of(
@@ -74,14 +78,25 @@ final class Http2Bytes {
   }
 
   /// A gRPC message with the length that is claimed, which may be another than its own.
-  Http2Bytes message(int stream, int compressed, long claimed, byte[] bytes, int flags) {
+  public Http2Bytes message(int stream, int compressed, long claimed, byte[] bytes, int flags) {
     var data = new ByteArrayOutputStream();
     data.write(compressed);
     for (int shift = 24; shift >= 0; shift -= 8) {
       data.write((int) (claimed >>> shift));
     }
     data.writeBytes(bytes);
-    return frame(DATA, flags, stream, data.toByteArray());
+    byte[] all = data.toByteArray();
+    for (int from = 0; from < all.length; from += MAX_FRAME_BYTES) {
+      int to = Math.min(all.length, from + MAX_FRAME_BYTES);
+      frame(DATA, to == all.length ? flags : 0, stream, Arrays.copyOfRange(all, from, to));
+    }
+    return this;
+  }
+
+  /// Writes the frames so far, and forgets them.
+  void drainTo(OutputStream connection) throws IOException {
+    out.writeTo(connection);
+    out.reset();
   }
 
   byte[] bytes() {

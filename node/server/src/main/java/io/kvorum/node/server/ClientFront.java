@@ -15,4 +15,7 @@ public interface ClientFront {
 
   /// Stops accepting, lets open calls end until the deadline, then closes.
   void close(long deadlineMillis);
+
+  /// Whether connections hold so much that who can wait with writing should; from any thread.
+  boolean isShortOfMemory();
 }

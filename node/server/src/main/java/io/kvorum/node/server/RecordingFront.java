@@ -28,4 +28,9 @@ final class RecordingFront implements ClientFront {
   public void close(long deadlineMillis) {
     front.close(deadlineMillis);
   }
+
+  @Override
+  public boolean isShortOfMemory() {
+    return front.isShortOfMemory();
+  }
 }

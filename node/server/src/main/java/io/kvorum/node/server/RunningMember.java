@@ -202,7 +202,11 @@ public final class RunningMember implements Member {
             watchReader,
             backend.counters(),
             new WatchHub.Settings(
-                timing.watchProgressInterval().toNanos(), fragmentBytes, heapBytes / 8),
+                timing.watchProgressInterval().toNanos(),
+                fragmentBytes,
+                heapBytes / 8,
+                heapBytes / 4,
+                front::isShortOfMemory),
             this::failed);
     try (View view = views.retain()) {
       authentication =

@@ -17,6 +17,7 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.election.ElectionGrpc;
+import io.kvorum.node.proto.election.LeaderRequest;
 import io.kvorum.node.proto.etcd.AuthDisableRequest;
 import io.kvorum.node.proto.etcd.AuthEnableRequest;
 import io.kvorum.node.proto.etcd.AuthGrpc;
@@ -136,6 +137,24 @@ class AuthTest {
           .extracting(WatchResponse::getCancelReason)
           .asString()
           .contains("invalid auth token");
+    }
+  }
+
+  @Test
+  void observerOfAnElection_endsWithItsRights() {
+    try (var cluster = LocalCluster.started(folder, 1)) {
+      var node = cluster.node(1);
+      Calls.put(node, "election/1", "public");
+      var leaders =
+          ElectionGrpc.newBlockingStub(node.channel())
+              .withDeadlineAfter(2, TimeUnit.MINUTES)
+              .observe(LeaderRequest.newBuilder().setName(bytes("election")).build());
+      assertThat(leaders.next().getKv().getValue()).isEqualTo(bytes("public"));
+
+      enable(node);
+      assertThat(put(node, signIn(node, "root", "root"), "election/1")).isEqualTo("OK");
+
+      assertThat(errorOf(leaders::next)).isEqualTo("UNKNOWN etcdserver: user name is empty");
     }
   }
 

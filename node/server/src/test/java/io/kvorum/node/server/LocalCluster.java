@@ -351,6 +351,11 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     @Override
+    public boolean isShortOfMemory() {
+      return false;
+    }
+
+    @Override
     public void open(List<ServerServiceDefinition> services, HttpPages v2, MemberStatus status) {
       this.services = List.copyOf(services);
       NettyServerBuilder builder = NettyServerBuilder.forAddress(address).directExecutor();

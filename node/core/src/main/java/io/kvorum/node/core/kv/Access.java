@@ -1,5 +1,6 @@
 package io.kvorum.node.core.kv;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -117,7 +118,12 @@ public final class Access {
     return switch (command) {
       case Command.Put put -> put(put, attached);
       case Command.DeleteRange delete -> delete(delete);
-      case Command.Txn txn -> transaction(txn, attached);
+      case Command.Txn txn -> {
+        // All its puts ask the same of a lease, whose keys may be many.
+        var writable = new HashMap<Long, Boolean>();
+        yield transaction(
+            txn, (lease, such) -> writable.computeIfAbsent(lease, _ -> attached.all(lease, such)));
+      }
       case Command.LeaseGrant _ -> anybody();
       case Command.LeaseRevoke(long id) -> writeAll(id, attached);
       case Command.Compact _ -> root();

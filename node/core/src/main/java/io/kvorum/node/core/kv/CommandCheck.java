@@ -1,12 +1,16 @@
 package io.kvorum.node.core.kv;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /// What makes a request wrong whatever the state is: to be asked before it is proposed or read.
 public final class CommandCheck {
+
+  /// With all that is nested in it, a transaction holds at most so many times the operations that
+  /// one of its branches may.
+  private static final int MAX_FULL_BRANCHES = 128;
 
   private CommandCheck() {}
 
@@ -63,6 +67,9 @@ public final class CommandCheck {
     if (shape.isPresent()) {
       return shape;
     }
+    if (TxnWork.of(txn).operations() > (long) MAX_FULL_BRANCHES * maxOperations) {
+      return Optional.of(new Outcome.TooManyOperations(maxOperations));
+    }
     boolean duplicate = new Writes().add(txn.success()) || new Writes().add(txn.failure());
     return duplicate ? Optional.of(new Outcome.DuplicateKey()) : Optional.empty();
   }
@@ -98,7 +105,9 @@ public final class CommandCheck {
   /// What one branch, with the branches nested in it, may write.
   private static final class Writes {
     private final TreeSet<Bytes> puts = new TreeSet<>();
-    private final List<KeyRange> deletes = new ArrayList<>();
+
+    /// By their starts. Invariant: none lies within another, so their ends are in order, too.
+    private final TreeMap<Bytes, KeyRange> deletes = new TreeMap<>();
 
     /// Adds a branch; true if a key of it would be put twice, or put and deleted.
     boolean add(List<Operation> branch) {
@@ -119,7 +128,7 @@ public final class CommandCheck {
     private void addDeletes(List<Operation> branch) {
       for (Operation operation : branch) {
         if (operation instanceof Command.DeleteRange delete) {
-          deletes.add(delete.range());
+          addDelete(delete.range());
         }
       }
     }
@@ -138,13 +147,30 @@ public final class CommandCheck {
           return true;
         }
       }
-      deletes.addAll(success.deletes);
-      deletes.addAll(failure.deletes);
+      success.deletes.values().forEach(this::addDelete);
+      failure.deletes.values().forEach(this::addDelete);
       return false;
     }
 
     private boolean addPut(Bytes key) {
-      return deletes.stream().noneMatch(range -> range.wants(key)) && puts.add(key);
+      var before = deletes.floorEntry(key);
+      return (before == null || !before.getValue().wants(key)) && puts.add(key);
+    }
+
+    private void addDelete(KeyRange range) {
+      var before = deletes.floorEntry(range.start());
+      if (before != null && reachesEndOf(before.getValue(), range)) {
+        return;
+      }
+      var later = deletes.tailMap(range.start()).values().iterator();
+      while (later.hasNext() && reachesEndOf(range, later.next())) {
+        later.remove();
+      }
+      deletes.put(range.start(), range);
+    }
+
+    private static boolean reachesEndOf(KeyRange one, KeyRange other) {
+      return one.end() == null || (other.end() != null && one.end().compareTo(other.end()) >= 0);
     }
   }
 }

@@ -128,6 +128,9 @@ public sealed interface Outcome {
   /// never depends on the memory of a member.
   record AnswerTooLarge() implements Failure {}
 
+  /// A transaction reads more than one may, see [TxnWork].
+  record TooMuchWork() implements Failure {}
+
   /// The first revision asked for has more changes than a page may hold.
   record RevisionTooWide(long revision) implements Failure {}
 

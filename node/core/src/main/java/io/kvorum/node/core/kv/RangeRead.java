@@ -42,6 +42,23 @@ final class RangeRead {
     return query.endsAtLimit() ? read.page(revision, counts) : read.whole();
   }
 
+  /// Reads what an answer would, and keeps nothing of it.
+  static void rehearse(Keyspace keys, RangeQuery query) {
+    if (query.rangeEnd().isEmpty()) {
+      keys.get(query.key());
+      return;
+    }
+    long left = query.countOnly() ? 0 : query.endsAtLimit() ? query.limit() : Long.MAX_VALUE;
+    try (KeyWalk walk = keys.walk(query.range())) {
+      while (left > 0 && walk.next()) {
+        left--;
+      }
+    }
+    if (left == 0) {
+      keys.count(query.range());
+    }
+  }
+
   private @Nullable RangeResult single() {
     Stored stored = keys.get(query.key());
     if (stored == null) {

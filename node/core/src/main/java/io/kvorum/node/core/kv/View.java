@@ -4,6 +4,7 @@ import io.kvorum.node.core.kv.KvStore.Space;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -100,10 +101,54 @@ public final class View implements AutoCloseable {
     return result == null ? null : new Outcome.Ranged(revision(), result);
   }
 
-  /// Answers a transaction that only reads: `TxnDone`, the failure of one of its ranges, or
-  /// `AnswerTooLarge`.
+  /// Answers a transaction that only reads: `TxnDone`, the failure of one of its ranges,
+  /// `AnswerTooLarge` or `TooMuchWork`.
   public Outcome txn(Command.Txn txn, PageCounts counts, AnswerRoom room) {
-    return new TxnRead(this, counts, room).answer(txn);
+    try {
+      return new TxnRead(TxnWork.of(txn).isSlight() ? this : through(meter()), counts, room)
+          .answer(txn);
+    } catch (MeteredSnapshot.Exhausted _) {
+      return new Outcome.TooMuchWork();
+    }
+  }
+
+  /// Whether a transaction that writes would read no more of this state than one may. Finds out by
+  /// reading it: slow.
+  public boolean affords(Command.Txn txn) {
+    MeteredSnapshot meter = meter();
+    View metered = through(meter);
+    var touched = new TreeSet<Bytes>();
+    try {
+      TxnWork.forEach(
+          txn,
+          operation -> {
+            if (operation instanceof RangeQuery query) {
+              // A range also passes over the keys that the transaction has touched before it.
+              meter.charge(
+                  touched.tailSet(query.key()).stream().takeWhile(query.range()::wants).count(), 0);
+              RangeRead.rehearse(metered.keysAt(query.revision()), query);
+              touched.add(query.key());
+            } else if (operation instanceof Command.Put put) {
+              touched.add(put.key());
+            }
+          });
+      return true;
+    } catch (MeteredSnapshot.Exhausted _) {
+      return false;
+    }
+  }
+
+  private MeteredSnapshot meter() {
+    return new MeteredSnapshot(snapshot, keys(), bytesInUse());
+  }
+
+  /// This view, read through a meter. It is not to be closed.
+  private View through(MeteredSnapshot meter) {
+    return new View(meter, state, facts, present.counts());
+  }
+
+  private Keyspace keysAt(long asked) {
+    return asked > 0 ? past(Math.min(asked, revision())) : present;
   }
 
   /// About so many rows are looked at to answer; found without reading any. For a caller that must

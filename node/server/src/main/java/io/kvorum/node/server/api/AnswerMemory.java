@@ -2,6 +2,7 @@ package io.kvorum.node.server.api;
 
 import io.kvorum.node.core.Invariant;
 import io.kvorum.node.core.kv.AnswerRoom;
+import java.util.function.Predicate;
 
 /// The memory that the answers of reads may take, of all calls together, from the first key that is
 /// read until the connection has taken the last byte. Without it one range over a large store, or
@@ -11,6 +12,7 @@ import io.kvorum.node.core.kv.AnswerRoom;
 /// answers have no counter to share.
 public final class AnswerMemory {
   private static final long FREE_BYTES = 64 << 10;
+  private static final int FREE_REQUEST_BYTES = 4 << 10;
 
   /// A share grows by at least so much, so that a long answer rarely asks.
   private static final long STEP_BYTES = 1 << 20;
@@ -36,6 +38,28 @@ public final class AnswerMemory {
   /// A share for one answer.
   public Share share() {
     return new Share();
+  }
+
+  /// Offers a read to a queue. It keeps its request until it has run, also if its client is gone
+  /// before, so a long request takes room here.
+  ///
+  /// @return false if there is no room, here or in the queue
+  boolean offer(Predicate<Runnable> queue, int requestBytes, Runnable read) {
+    if (requestBytes <= FREE_REQUEST_BYTES) {
+      return queue.test(read);
+    }
+    if (!maybeTake(requestBytes)) {
+      return false;
+    }
+    boolean queued =
+        queue.test(() -> {
+          give(requestBytes);
+          read.run();
+        });
+    if (!queued) {
+      give(requestBytes);
+    }
+    return queued;
   }
 
   /// What all answers take now.

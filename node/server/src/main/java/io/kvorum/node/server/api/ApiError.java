@@ -60,6 +60,12 @@ public enum ApiError {
   /// The code of etcd's table, which Go's clients put in by the text. Its servers put Unknown on
   /// the wire, which says nothing to other clients.
   TOO_MANY_REQUESTS(Status.Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests"),
+  TOO_MUCH_WORK(
+      Status.Code.RESOURCE_EXHAUSTED,
+      "kvorum: the transaction reads the same keys too often, split it into smaller ones"),
+  TOO_MANY_LEASES(
+      Status.Code.RESOURCE_EXHAUSTED,
+      "kvorum: too many leases for this member's memory, revoke some or raise its memory limit"),
   /// The answer alone takes more memory than all answers together may.
   ANSWER_TOO_LARGE(
       Status.Code.RESOURCE_EXHAUSTED,

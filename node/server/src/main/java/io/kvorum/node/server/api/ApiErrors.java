@@ -28,6 +28,7 @@ public final class ApiErrors {
       case Outcome.TooManyOperations _ -> ApiError.TOO_MANY_OPERATIONS;
       case Outcome.Unreadable _ -> ApiError.UNREADABLE;
       case Outcome.FeatureLevelTooLow _ -> ApiError.FEATURE_LEVEL_TOO_LOW;
+      case Outcome.TooMuchWork _ -> ApiError.TOO_MUCH_WORK;
       case Outcome.AnswerTooLarge _ -> ApiError.ANSWER_TOO_LARGE;
       case Outcome.Unauthorized(AuthRefusal reason) -> of(reason);
       case Outcome.RevisionTooWide _ ->

@@ -11,6 +11,7 @@ import io.kvorum.node.core.kv.Command;
 import io.kvorum.node.core.kv.CommandCheck;
 import io.kvorum.node.core.kv.Outcome;
 import io.kvorum.node.core.kv.RangeQuery;
+import io.kvorum.node.core.kv.TxnWork;
 import io.kvorum.node.core.kv.View;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.proto.etcd.CompactionRequest;
@@ -65,6 +66,11 @@ public final class KvService extends KVGrpc.KVImplBase {
           @Override
           protected long maxRows(View view) {
             return view.maxRowsOf(query);
+          }
+
+          @Override
+          protected int requestBytes() {
+            return query.key().length() + query.rangeEnd().length();
           }
 
           @Override
@@ -219,6 +225,11 @@ public final class KvService extends KVGrpc.KVImplBase {
           }
 
           @Override
+          protected int requestBytes() {
+            return TxnWork.of(txn).bytes();
+          }
+
+          @Override
           protected @Nullable AuthRefusal refusal(Access access, View view) {
             return access.readOnly(txn);
           }
@@ -278,8 +289,36 @@ public final class KvService extends KVGrpc.KVImplBase {
     Optional<Outcome.Failure> refusal = CommandCheck.refusal(command, maxTxnOperations);
     if (refusal.isPresent()) {
       call.fail(ApiErrors.of(refusal.get()));
+    } else if (command instanceof Command.Txn txn && !TxnWork.of(txn).isSlight()) {
+      Caller.Credentials credentials = Caller.Credentials.current();
+      if (!backend
+          .answerMemory()
+          .offer(
+              backend::offerSlowRead,
+              TxnWork.of(txn).bytes(),
+              () -> proposeIfAffordable(txn, credentials, call))) {
+        call.fail(ApiError.TOO_MANY_REQUESTS);
+      }
     } else {
       admission.propose(command, call);
+    }
+  }
+
+  /// On a slow reader. Rights are decided where the transaction is applied; here it is enough that
+  /// strangers cost nothing.
+  private void proposeIfAffordable(Command.Txn txn, Caller.Credentials credentials, Unary<?> call) {
+    if (!call.isOpen()) {
+      return;
+    }
+    try (View view = backend.retainView()) {
+      ApiError refusal = credentials.caller().refusal(view.accounts(), Access::anybody);
+      if (refusal != null) {
+        call.fail(refusal);
+      } else if (view.affords(txn)) {
+        admission.propose(txn, credentials, call);
+      } else {
+        call.fail(ApiError.TOO_MUCH_WORK);
+      }
     }
   }
 }

@@ -43,6 +43,11 @@ public abstract class Reading<T> extends Unary<T> {
         backend.accounts().enabled() ? Caller.Credentials.current().caller() : Caller.Known.NOBODY;
   }
 
+  /// The memory of the request, if it can be long.
+  protected int requestBytes() {
+    return 0;
+  }
+
   /// About so many rows are looked at.
   protected abstract long maxRows(View view);
 
@@ -81,7 +86,9 @@ public abstract class Reading<T> extends Unary<T> {
     View view = backend.retainView();
     if (maxRows(view) <= MAX_ROWS_ON_EVENT_LOOP) {
       serveFrom(view);
-    } else if (!backend.offerSlowRead(() -> serveFrom(view))) {
+    } else if (!backend
+        .answerMemory()
+        .offer(backend::offerSlowRead, requestBytes(), () -> serveFrom(view))) {
       view.close();
       fail(ApiError.TOO_MANY_REQUESTS);
     }

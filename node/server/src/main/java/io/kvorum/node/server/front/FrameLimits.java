@@ -6,12 +6,17 @@ import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.NettyServerBuilder;
+import io.kvorum.node.server.limits.ConnectionMemory;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.AsciiString;
 import org.jspecify.annotations.Nullable;
@@ -32,12 +37,33 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
   /// What a stream costs while nothing is sent on it, with room to spare.
   private static final int STREAM_BYTES = 32 * 1024;
 
+  /// What it is charged while it is open, beside its headers.
+  private static final int OPEN_STREAM_BYTES = 6 * 1024;
+
+  private static final int HEADER_BYTES = 64;
+
+  private final Http2Connection connection;
+
+  /// Gives back what a stream was charged.
+  private final Http2Connection.PropertyKey refund;
+
   private boolean begun;
   private long windowNanos;
   private int settingsInWindow;
 
   private FrameLimits(GrpcHttp2ConnectionHandler handler) {
     super(handler.decoder().frameListener());
+    connection = handler.connection();
+    refund = connection.newKey();
+    connection.addListener(
+        new Http2ConnectionAdapter() {
+          @Override
+          public void onStreamClosed(Http2Stream stream) {
+            if (stream.getProperty(refund) instanceof Runnable charged) {
+              charged.run();
+            }
+          }
+        });
   }
 
   /// Holds the connections of a port to the limits, and to so many calls at a time, or to fewer
@@ -56,7 +82,9 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
   /// The protocol of a port for gRPC alone, within the limits.
   ///
   /// @param tls null: plaintext
-  public static ServerCredentials credentials(@Nullable SslContext tls) {
+  public static ServerCredentials credentials(@Nullable SslContext tls, int maxMessageBytes) {
+    // Members are never told to come back later; their port bounds what has arrived.
+    var endless = new RequestMemory(Long.MAX_VALUE);
     ProtocolNegotiator usual =
         tls == null
             ? InternalProtocolNegotiators.serverPlaintext()
@@ -70,6 +98,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
 
           @Override
           public ChannelHandler newHandler(GrpcHttp2ConnectionHandler handler) {
+            MessageLengths.install(handler, maxMessageBytes, endless);
             install(handler);
             return usual.newHandler(handler);
           }
@@ -81,6 +110,42 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
         });
   }
 
+  /// Netty's decoder tells of all headers in this form.
+  @Override
+  public void onHeadersRead(
+      ChannelHandlerContext ctx,
+      int streamId,
+      Http2Headers headers,
+      int streamDependency,
+      short weight,
+      boolean exclusive,
+      int padding,
+      boolean endStream)
+      throws Http2Exception {
+    Http2Stream stream = connection.stream(streamId);
+    if (stream != null && stream.getProperty(refund) == null) {
+      ConnectionMemory.Account account = ConnectionMemory.of(ctx.channel());
+      long bytes = OPEN_STREAM_BYTES + bytesOf(headers);
+      account.add(bytes);
+      stream.<Runnable>setProperty(refund, () -> account.add(-bytes));
+    }
+    super.onHeadersRead(
+        ctx, streamId, headers, streamDependency, weight, exclusive, padding, endStream);
+  }
+
+  private static long bytesOf(Http2Headers headers) {
+    // gRPC keeps these two apart from the others.
+    long bytes = length(headers.path()) + length(headers.authority());
+    for (var header : headers) {
+      bytes += HEADER_BYTES + header.getKey().length() + header.getValue().length();
+    }
+    return bytes;
+  }
+
+  private static long length(@Nullable CharSequence text) {
+    return text == null ? 0 : text.length();
+  }
+
   /// Settings are the first that comes, before anything that costs.
   @Override
   public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings settings)
@@ -88,6 +153,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
     if (!begun) {
       begun = true;
       ctx.pipeline().addBefore(ctx.name(), null, new Turns(System::nanoTime));
+      ctx.pipeline().addLast(ConnectionMemory.of(ctx.channel()));
     }
     long now = System.nanoTime();
     if (now - windowNanos > WINDOW_SECONDS * 1_000_000_000L) {

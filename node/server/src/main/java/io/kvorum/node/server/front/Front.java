@@ -122,6 +122,11 @@ public final class Front implements ClientFront {
     ports.close(deadlineMillis);
   }
 
+  @Override
+  public boolean isShortOfMemory() {
+    return ports.isShortOfMemory();
+  }
+
   private int maxMessageBytes() {
     return config.limits().maxRequestBytes() + Ports.GRPC_OVERHEAD_BYTES;
   }

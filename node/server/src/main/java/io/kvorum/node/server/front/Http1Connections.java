@@ -1,6 +1,7 @@
 package io.kvorum.node.server.front;
 
 import io.kvorum.node.server.http.HttpPages;
+import io.kvorum.node.server.limits.ConnectionMemory;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
@@ -53,6 +54,7 @@ final class Http1Connections {
                   .setStrictLineParsing(false)
                   .setHeadersFactory(PlainFraming.FACTORY)),
           new FlowControlHandler(),
+          ConnectionMemory.of(ctx.channel()),
           new Http1Handler(pages, deadline)
         }) {
       pipeline.addAfter(last, null, next);

@@ -6,6 +6,7 @@ import io.kvorum.node.server.http.HttpAnswer;
 import io.kvorum.node.server.http.HttpPages;
 import io.kvorum.node.server.http.HttpReply;
 import io.kvorum.node.server.http.HttpTalk;
+import io.kvorum.node.server.limits.ConnectionMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
@@ -269,6 +270,7 @@ final class Http2Exchange implements HttpReply {
 
   private ChannelPromise writeData(ByteString data, boolean last) {
     ChannelPromise promise = ctx.newPromise();
+    ConnectionMemory.of(ctx.channel()).addUntil(promise, data.size());
     var _ =
         handler.encoder().writeData(ctx, streamId, Http1Exchange.wrapped(data), 0, last, promise);
     return promise;

@@ -3,7 +3,9 @@ package io.kvorum.node.server.front;
 import io.grpc.Status;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.kvorum.node.server.api.ApiError;
+import io.kvorum.node.server.limits.ConnectionMemory;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
@@ -14,20 +16,32 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Reads how long the messages of gRPC streams are going to be, and ends a stream with etcd's error
 /// at the head of one that is too long, or for which there is no memory now: nothing of it is kept.
-/// gRPC, which would refuse the former as well, does so in words of its own.
+/// gRPC, which would refuse the former as well, does so in words of its own. What has arrived is
+/// charged to the connection.
 final class MessageLengths extends Http2FrameListenerDecorator {
 
   /// Whether it is compressed, and its length in four bytes.
   private static final int HEAD_BYTES = 5;
 
+  /// What gRPC keeps for a frame beside its bytes.
+  private static final int FRAME_BYTES = 128;
+
+  /// Room is kept so long for a message: its sender may be gone, or never send the rest.
+  private static final long RESERVED_SECONDS = 10;
+
   private final GrpcHttp2ConnectionHandler handler;
   private final int maxMessageBytes;
   private final RequestMemory memory;
   private final Http2Connection.PropertyKey places;
+
+  /// What all streams of this connection have taken.
+  private long takenByAll;
 
   private MessageLengths(
       GrpcHttp2ConnectionHandler handler, int maxMessageBytes, RequestMemory memory) {
@@ -45,6 +59,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
                 Place place = stream.getProperty(places);
                 if (place != null) {
                   place.giveMemory();
+                  place.charge(0);
                 }
               }
             });
@@ -68,6 +83,23 @@ final class MessageLengths extends Http2FrameListenerDecorator {
     /// The memory that the last long message takes until the next one, or the end of the stream.
     private long taken;
 
+    private @Nullable Future<?> reservation;
+
+    /// The memory of what has arrived of the last message.
+    private long arrived;
+
+    private long charged;
+    private final Channel channel;
+
+    Place(Channel channel) {
+      this.channel = channel;
+    }
+
+    void charge(long bytes) {
+      ConnectionMemory.of(channel).add(bytes - charged);
+      charged = bytes;
+    }
+
     /// Walks over what has come; why the stream must end, or null.
     @Nullable String refusal(ByteBuf data) {
       int at = data.readerIndex();
@@ -75,6 +107,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
         if (bodyBytes > 0) {
           int some = (int) Math.min(bodyBytes, data.writerIndex() - at);
           bodyBytes -= some;
+          arrived += FRAME_BYTES + some;
           at += some;
           continue;
         }
@@ -90,6 +123,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
           }
           headBytes = 0;
           bodyBytes = length;
+          arrived = 0;
         }
       }
       return null;
@@ -97,15 +131,22 @@ final class MessageLengths extends Http2FrameListenerDecorator {
 
     private boolean maybeTakeMemory() {
       giveMemory();
-      boolean taking = memory.maybeTake(length);
-      taken = taking ? length : 0;
-      return taking;
+      if (!memory.maybeTake(length, takenByAll)) {
+        return false;
+      }
+      taken = length;
+      takenByAll += taken;
+      reservation =
+          channel.eventLoop().schedule(this::giveMemory, RESERVED_SECONDS, TimeUnit.SECONDS);
+      return true;
     }
 
     void giveMemory() {
-      if (taken > 0) {
+      if (reservation != null) {
+        reservation.cancel(false);
+        reservation = null;
         memory.give(taken);
-        taken = 0;
+        takenByAll -= taken;
       }
     }
   }
@@ -115,19 +156,26 @@ final class MessageLengths extends Http2FrameListenerDecorator {
       ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
       throws Http2Exception {
     Http2Stream stream = handler.connection().stream(streamId);
-    String refusal = stream == null ? null : place(stream).refusal(data);
-    if (stream == null || refusal == null) {
+    if (stream == null) {
       return super.onDataRead(ctx, streamId, data, padding, endOfStream);
     }
-    int read = data.readableBytes() + padding;
-    refuse(ctx, stream, refusal);
-    return read;
+    Place place = place(ctx, stream);
+    String refusal = place.refusal(data);
+    if (refusal != null) {
+      int read = data.readableBytes() + padding;
+      refuse(ctx, stream, refusal);
+      return read;
+    }
+    // Whole messages wait, too, while their call asks for none.
+    place.charge(
+        Math.max(place.arrived, handler.decoder().flowController().unconsumedBytes(stream)));
+    return super.onDataRead(ctx, streamId, data, padding, endOfStream);
   }
 
-  private Place place(Http2Stream stream) {
+  private Place place(ChannelHandlerContext ctx, Http2Stream stream) {
     Place place = stream.getProperty(places);
     if (place == null) {
-      place = new Place();
+      place = new Place(ctx.channel());
       stream.setProperty(places, place);
     }
     return place;

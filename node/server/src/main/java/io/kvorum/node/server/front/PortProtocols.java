@@ -100,11 +100,11 @@ final class PortProtocols {
 
     @Override
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpcHandler) {
-      FrameLimits.install(grpcHandler);
       MessageLengths.install(grpcHandler, maxMessageBytes, memory);
       if (pages != null) {
         Http2Pages.install(grpcHandler, pages, talks);
       }
+      FrameLimits.install(grpcHandler);
       return new Decision(grpcHandler, tls != null && !plain);
     }
 

@@ -7,6 +7,7 @@ import io.kvorum.node.server.config.NodeConfig;
 import io.kvorum.node.server.config.StartFailure;
 import io.kvorum.node.server.http.HttpPages;
 import io.kvorum.node.server.limits.ConnectionLimit;
+import io.kvorum.node.server.limits.ConnectionMemory;
 import io.kvorum.node.server.limits.OpenFiles;
 import io.kvorum.node.server.limits.Plain;
 import io.kvorum.node.server.metrics.GrpcMetrics;
@@ -41,14 +42,17 @@ public final class Ports {
   /// How long requests in flight may take when the ports close; streams end at once.
   private static final long HTTP_DRAIN_MILLIS = 1_000;
 
+  /// Connections of ports without gRPC beyond those of clients: a probe that fails ends the member.
+  private static final int SPARE_FOR_PROBES = 20;
+
   private final EventLoops loops;
   private final GrpcMetrics metrics;
   private final @Nullable AcceptingTls tls;
   private final Limits limits;
   private final Patience patience;
   private final RequestMemory memory;
-  private final ConnectionLimit connections =
-      new ConnectionLimit("clients", OpenFiles.ofProcess().ofClients());
+  private final ConnectionMemory held;
+  private final ConnectionLimit connections;
   private final Http1Connections http1;
   private final OpenTalks talks = new OpenTalks();
   private final List<Server> servers = new ArrayList<>();
@@ -85,6 +89,9 @@ public final class Ports {
     this.limits = limits;
     this.patience = patience;
     this.memory = RequestMemory.ofHeap(limits.maxMessageBytes());
+    long capacity = Math.max(Runtime.getRuntime().maxMemory() / 2, 2L * limits.maxMessageBytes());
+    this.held = new ConnectionMemory(capacity);
+    this.connections = new ConnectionLimit("clients", OpenFiles.ofProcess().ofClients(), held);
     this.http1 = new Http1Connections(patience);
   }
 
@@ -107,7 +114,9 @@ public final class Ports {
                 limits.calls().maxConcurrent())
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
-            .channelFactory(connections.listeners(place.channel()))
+            .channelFactory(
+                connections.listeners(
+                    place.channel(), content.services().isEmpty() ? SPARE_FOR_PROBES : 0))
             .directExecutor()
             .addServices(content.services().stream().map(ReadableCalls::of).toList())
             .addStreamTracerFactory(metrics)
@@ -139,6 +148,10 @@ public final class Ports {
       throw StartFailure.cannotListen(listener.name(), e);
     }
     servers.add(server);
+  }
+
+  boolean isShortOfMemory() {
+    return held.isShort();
   }
 
   private static long nanos(Duration duration) {

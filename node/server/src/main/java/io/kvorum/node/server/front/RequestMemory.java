@@ -23,8 +23,10 @@ final class RequestMemory {
     return new RequestMemory(Math.max(Runtime.getRuntime().maxMemory() / 8, maxMessageBytes));
   }
 
-  boolean maybeTake(long bytes) {
-    if (taken.addAndGet(bytes) <= capacity) {
+  /// A connection leaves as much free as it holds already, up to a quarter, so that one can't shut
+  /// out the others.
+  boolean maybeTake(long bytes, long heldAlready) {
+    if (taken.addAndGet(bytes) <= capacity - Math.min(heldAlready, capacity / 4)) {
       return true;
     }
     give(bytes);

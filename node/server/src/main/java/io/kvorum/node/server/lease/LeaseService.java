@@ -47,6 +47,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Leases, as clients call them.
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
+  /// Every member keeps all leases in memory, some 200 bytes each: too many would end all of them,
+  /// and again at each start.
+  private static final long MAX_LEASES = Runtime.getRuntime().maxMemory() / 1_024;
+
   private final Backend backend;
   private final Admission admission;
   private final Lessor lessor;
@@ -66,6 +70,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> client) {
     if (request.getTTL() > Lease.MAX_TTL_SECONDS) {
       client.onError(ApiError.LEASE_TTL_TOO_LARGE.exception());
+      return;
+    }
+    if (lessor.size() >= MAX_LEASES) {
+      client.onError(ApiError.TOO_MANY_LEASES.exception());
       return;
     }
     long id = request.getID() != 0 ? request.getID() : newId();

@@ -89,14 +89,12 @@ final class OwnStore {
   /// @param rangeEnd as in requests
   LocalWatch watch(ByteString key, ByteString rangeEnd, long fromRevision) {
     KeyRange range = KeyRange.of(Bytes.wrap(key.toByteArray()), Bytes.wrap(rangeEnd.toByteArray()));
-    ApiError refusal =
-        Caller.Credentials.current()
-            .caller()
-            .refusal(parts.backend().accounts(), access -> access.read(range));
+    Caller caller = Caller.Credentials.current().caller();
+    ApiError refusal = caller.refusal(parts.backend().accounts(), access -> access.read(range));
     if (refusal != null) {
       throw passedOn(refusal.exception());
     }
-    return new LocalWatch(parts.hub(), range, fromRevision);
+    return new LocalWatch(parts.hub(), caller, range, fromRevision);
   }
 
   /// Makes the call, and waits for its end even when the thread is interrupted: a change that may

@@ -12,6 +12,7 @@ import io.kvorum.node.server.PeerTls;
 import io.kvorum.node.server.config.StartFailure;
 import io.kvorum.node.server.front.FrameLimits;
 import io.kvorum.node.server.limits.ConnectionLimit;
+import io.kvorum.node.server.limits.ConnectionMemory;
 import io.kvorum.node.server.limits.OpenFiles;
 import io.kvorum.node.server.limits.Plain;
 import io.kvorum.node.server.tls.AcceptingTls;
@@ -45,9 +46,14 @@ public final class PeerPort implements AutoCloseable {
   /// Peers ping idle connections this often at most.
   private static final long PERMITTED_PING_SECONDS = 5;
 
+  /// A connection without calls makes room after this time. Members always have a stream open.
+  private static final long IDLE_SECONDS = 30;
+
   /// Calls of one connection at a time. Members have two streams, and ask the leader about leases
-  /// on behalf of their clients, which wait if there are more.
-  private static final int MAX_CALLS = 1_000;
+  /// on behalf of their clients, which wait if there are more. Those of eight members fit into the
+  /// memory of this port.
+  private static final int MAX_CALLS =
+      (int) Math.min(1_000, Runtime.getRuntime().maxMemory() >> 18);
 
   /// More than what members send at once, whatever `--max-request-bytes` the others have.
   private static final long MIN_LARGEST_PARCEL_BYTES = 80 << 20;
@@ -61,8 +67,7 @@ public final class PeerPort implements AutoCloseable {
           1,
           new DefaultThreadFactory("agreement", true),
           Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
-  private final ConnectionLimit connections =
-      new ConnectionLimit("members", OpenFiles.ofProcess().share());
+  private final ConnectionLimit connections;
   private final HandlerRegistry clients = new NoClients();
   private volatile Collection<ServerMethodDefinition<?, ?>> served = List.of();
   private @Nullable Server server;
@@ -71,6 +76,9 @@ public final class PeerPort implements AutoCloseable {
   public PeerPort(MemberConfig.Peers config, int maxRequestBytes) {
     this.config = config;
     this.maxRequestBytes = maxRequestBytes;
+    long held = Math.max(Runtime.getRuntime().maxMemory() / 4, 4L * maxRequestBytes);
+    this.connections =
+        new ConnectionLimit("members", OpenFiles.ofProcess().share(), new ConnectionMemory(held));
   }
 
   /// One thread, which the member's agreement shares.
@@ -103,7 +111,8 @@ public final class PeerPort implements AutoCloseable {
         FrameLimits.limit(
             NettyServerBuilder.forAddress(
                 listen.next(),
-                FrameLimits.credentials(tls == null ? null : new RenewingSslContext(tls::context))),
+                FrameLimits.credentials(
+                    tls == null ? null : new RenewingSslContext(tls::context), maxMessageBytes())),
             MAX_CALLS);
     listen.forEachRemaining(builder::addListenAddress);
     builder
@@ -116,6 +125,7 @@ public final class PeerPort implements AutoCloseable {
         .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
         .maxInboundMessageSize(maxMessageBytes())
         .decompressorRegistry(Plain.MESSAGES)
+        .maxConnectionIdle(IDLE_SECONDS, TimeUnit.SECONDS)
         .permitKeepAliveTime(PERMITTED_PING_SECONDS, TimeUnit.SECONDS)
         .permitKeepAliveWithoutCalls(true);
     if (config.reusePort() && Epoll.isAvailable()) {
@@ -131,7 +141,8 @@ public final class PeerPort implements AutoCloseable {
     ServerChannel listener =
         connections
             .listeners(
-                Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class)
+                Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class,
+                0)
             .newChannel();
     listener.pipeline().addLast(new FailedHandshakes());
     return listener;

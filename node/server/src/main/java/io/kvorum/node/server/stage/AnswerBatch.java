@@ -13,6 +13,9 @@ import java.util.function.BiConsumer;
 /// Collects the answers of one stage's batch and gives them back with one task per event loop.
 /// Belongs to one stage.
 final class AnswerBatch implements Answers {
+  /// Between so many answers a loop writes them, and so learns who does not read.
+  private static final int CALLS_PER_TURN = 128;
+
   private final BiConsumer<Replica.OwnRequest, Answer> ownAnswers;
   private final List<Group> groups = new ArrayList<>();
 
@@ -60,7 +63,18 @@ final class AnswerBatch implements Answers {
       if (!group.calls.isEmpty()) {
         List<PendingCall> calls = group.calls;
         group.calls = new ArrayList<>();
-        group.home.execute(() -> completeAll(calls));
+        group.home.execute(() -> completeInTurns(group.home, calls));
+      }
+    }
+  }
+
+  private static void completeInTurns(EventExecutor home, List<PendingCall> calls) {
+    int now = Math.min(calls.size(), CALLS_PER_TURN);
+    try {
+      completeAll(calls.subList(0, now));
+    } finally {
+      if (now < calls.size()) {
+        home.execute(() -> completeInTurns(home, calls.subList(now, calls.size())));
       }
     }
   }

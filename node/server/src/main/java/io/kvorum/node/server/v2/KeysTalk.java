@@ -2,6 +2,7 @@ package io.kvorum.node.server.v2;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.core.kv.Outcome;
+import io.kvorum.node.core.kv.V2Command;
 import io.kvorum.node.core.kv.V2Event;
 import io.kvorum.node.core.kv.View;
 import io.kvorum.node.core.replica.Answer;
@@ -94,7 +95,19 @@ final class KeysTalk extends Body implements Watches.Client {
 
   // ---- Changes
 
+  /// The quota does not count the tree, which must not fill the disk all the same. Files hold
+  /// overwritten rows for a while, so they may take twice as much.
+  private boolean hasSpaceFor(V2Command command) {
+    return command instanceof V2Command.Delete
+        || command instanceof V2Command.CompareAndDelete
+        || parts.backend().bytesOnDisk() / 2 <= parts.backend().quotaBytes();
+  }
+
   private void change(KeysRequest.Change change) {
+    if (!hasSpaceFor(change.command())) {
+      internal(ApiError.NO_SPACE);
+      return;
+    }
     parts
         .backend()
         .propose(

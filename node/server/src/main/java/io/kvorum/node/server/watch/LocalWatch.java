@@ -1,8 +1,8 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.kv.Identity;
 import io.kvorum.node.core.kv.KeyRange;
 import io.kvorum.node.proto.etcd.WatchResponse;
+import io.kvorum.node.server.api.ApiError;
 import io.kvorum.node.server.api.Caller;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.util.concurrent.BlockingQueue;
@@ -19,14 +19,12 @@ public final class LocalWatch implements AutoCloseable {
   private final WatchStream stream;
   private final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
 
-  /// Watches from a revision on.
-  public LocalWatch(WatchHub hub, KeyRange range, long startRevision) {
+  /// Watches from a revision on, for as long as the owner may read the keys.
+  public LocalWatch(WatchHub hub, Caller owner, KeyRange range, long startRevision) {
     this.hub = hub;
     this.stream = new WatchStream(ImmediateEventExecutor.INSTANCE, new Client());
     hub.open(stream);
     var wish = new Watcher.Wish(range, false, false, false, false, false);
-    // What comes of it is done in the name of the caller, whose rights are asked then.
-    var owner = new Caller.Known(Identity.CLUSTER);
     hub.create(new WatchHub.Create(stream, wish, owner, 0, startRevision));
   }
 
@@ -46,6 +44,9 @@ public final class LocalWatch implements AutoCloseable {
   /// last.
   public WatchResponse take() throws InterruptedException {
     WatchResponse response = responses.take();
+    if (response.getCancelReason().equals(WatchHub.NO_MEMORY)) {
+      throw ApiError.TOO_MANY_REQUESTS.exception();
+    }
     if (stream.isLagging()) {
       hub.ready(stream);
     }

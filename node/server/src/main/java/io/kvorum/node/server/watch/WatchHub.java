@@ -31,6 +31,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +67,9 @@ public final class WatchHub implements StateObserver {
   /// The id in answers that concern no watcher, or all of a stream.
   private static final long NO_WATCHER = -1;
 
+  static final String NO_MEMORY =
+      "kvorum: too many watchers for this member's memory, cancel some or raise its memory limit";
+
   private final WatchSource source;
   private final Executor readers;
   private final Consumer<Throwable> onFailure;
@@ -92,7 +96,9 @@ public final class WatchHub implements StateObserver {
   private final Set<WatchStream> streams = new LinkedHashSet<>();
   private final ArrayDeque<ProgressAsked> progressAsked = new ArrayDeque<>();
   private final RecentEvents recent;
+  private final Map<EventExecutor, Delivery> deliveries = new LinkedHashMap<>();
   private int watchers;
+  private long watcherBytes;
   private boolean reading;
 
   /// Whether the last read was of a wide revision: the others have their turn.
@@ -106,7 +112,14 @@ public final class WatchHub implements StateObserver {
   /// @param progressNanos how long a watcher that wants progress may hear nothing
   /// @param fragmentBytes responses of at least this size are cut for watchers that allow it
   /// @param wholeRevisionBytes the memory of revisions that are wider than a page and go out whole
-  public record Settings(long progressNanos, long fragmentBytes, long wholeRevisionBytes) {}
+  /// @param memoryBytes the memory of all watchers, and as much for batches that wait
+  /// @param congested whether connections hold much that their clients have not taken yet
+  public record Settings(
+      long progressNanos,
+      long fragmentBytes,
+      long wholeRevisionBytes,
+      long memoryBytes,
+      BooleanSupplier congested) {}
 
   private record ProgressAsked(WatchStream stream, long revision) {}
 
@@ -174,7 +187,7 @@ public final class WatchHub implements StateObserver {
       return;
     }
     long bytes = bytesOf(events);
-    if (queuedBytes.addAndGet(bytes) > MAX_QUEUED_BYTES) {
+    if (queuedBytes.addAndGet(bytes) > Math.min(MAX_QUEUED_BYTES, settings.memoryBytes())) {
       queuedBytes.addAndGet(-bytes);
       post(() -> jumpTo(batchRevision));
       return;
@@ -328,7 +341,13 @@ public final class WatchHub implements StateObserver {
       doRefuse(stream, "mvcc: duplicate watch ID provided on the WatchStream");
       return;
     }
-    long now = Math.max(revision, source.revision());
+    // A stream leaves as much free as it holds already, so that one can't shut out the others.
+    if (watcherBytes + create.wish().bytes() > settings.memoryBytes() - stream.watcherBytes()) {
+      doRefuse(stream, NO_MEMORY);
+      return;
+    }
+    watcherBytes += create.wish().bytes();
+    long now = now();
     long id = create.requestedId() != 0 ? create.requestedId() : stream.newId();
     long next = create.startRevision() == 0 ? now + 1 : create.startRevision();
     var watcher = new Watcher(stream, id, create.wish(), create.owner(), next, System.nanoTime());
@@ -368,6 +387,7 @@ public final class WatchHub implements StateObserver {
     move(watcher, Place.ENDED);
     notified.remove(watcher);
     counters.watchers.decrement();
+    watcherBytes -= watcher.wish().bytes();
     watchers--;
     if (watchers == 0) {
       active = false;
@@ -899,12 +919,8 @@ public final class WatchHub implements StateObserver {
     }
     streamsToFlush.clear();
     byHome.forEach((home, parcels) ->
-        home.execute(() -> {
-          for (WatchStream.Parcel parcel : parcels) {
-            if (parcel.write()) {
-              ready(parcel.stream());
-            }
-          }
-        }));
+        deliveries
+            .computeIfAbsent(home, _ -> new Delivery(home, this::ready, settings.congested()))
+            .send(parcels));
   }
 }

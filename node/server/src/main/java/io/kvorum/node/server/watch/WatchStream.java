@@ -28,6 +28,7 @@ final class WatchStream {
   private List<WatchResponse> outgoing = new ArrayList<>();
   private long outgoingBytes;
   private long nextId;
+  private long watcherBytes;
 
   /// The bytes of whole wide revisions that the connection has not taken.
   private long wideBytes;
@@ -64,10 +65,17 @@ final class WatchStream {
 
   void add(Watcher watcher) {
     watchers.put(watcher.id(), watcher);
+    watcherBytes += watcher.wish().bytes();
   }
 
   @Nullable Watcher remove(long id) {
-    return watchers.remove(id);
+    Watcher removed = watchers.remove(id);
+    watcherBytes -= removed == null ? 0 : removed.wish().bytes();
+    return removed;
+  }
+
+  long watcherBytes() {
+    return watcherBytes;
   }
 
   /// The id for a watcher that asks for none; skips those that were asked for.

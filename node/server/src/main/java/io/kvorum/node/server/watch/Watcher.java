@@ -38,6 +38,15 @@ final class Watcher {
       boolean previous,
       boolean progress,
       boolean fragment) {
+    /// What a watcher takes beside its keys, with its places in stream and index.
+    private static final long OVERHEAD_BYTES = 512;
+
+    long bytes() {
+      return OVERHEAD_BYTES
+          + range.start().length()
+          + (range.end() == null ? 0 : range.end().length());
+    }
+
     boolean wants(Event event) {
       return switch (event.kind()) {
         case PUT -> !noPuts;

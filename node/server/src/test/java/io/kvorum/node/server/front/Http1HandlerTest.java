@@ -3,6 +3,7 @@ package io.kvorum.node.server.front;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.server.http.HttpAnswer;
+import io.kvorum.node.server.limits.ConnectionMemory;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -36,6 +37,7 @@ final class Http1HandlerTest {
                     protected void initChannel(Channel connection) {
                       var first = new ChannelInboundHandlerAdapter();
                       connection.pipeline().addLast(first);
+                      new ConnectionMemory(Long.MAX_VALUE).open(connection);
                       connections.install(
                           connection.pipeline().context(first),
                           _ -> {

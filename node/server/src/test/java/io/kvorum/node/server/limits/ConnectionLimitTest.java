@@ -45,7 +45,8 @@ final class ConnectionLimitTest {
           new ServerBootstrap()
               .group(loop)
               .channelFactory(
-                  new ConnectionLimit("tests", 2).listeners(NioServerSocketChannel.class))
+                  new ConnectionLimit("tests", 1, new ConnectionMemory(0))
+                      .listeners(NioServerSocketChannel.class, 1))
               .childHandler(new Greeting())
               .bind(InetAddress.getLoopbackAddress(), 0)
               .syncUninterruptibly()

@@ -38,7 +38,7 @@ final class PeerLimitsTest {
         assertThat(describe(channel, 0).getMembersCount()).isEqualTo(1);
         assertThatThrownBy(() -> describe(channel, TOO_LARGE_BYTES))
             .isInstanceOf(StatusRuntimeException.class)
-            .hasMessageContaining("RESOURCE_EXHAUSTED: gRPC message exceeds maximum size");
+            .hasMessageContaining("RESOURCE_EXHAUSTED: grpc: received message larger than max");
         assertThat(describe(channel, 0).getMembersCount()).isEqualTo(1);
       } finally {
         channel.shutdownNow();

@@ -56,7 +56,8 @@ final class HandDrivenHub implements WatchSource {
             this,
             readsToDo::add,
             new Counters(),
-            new WatchHub.Settings(PROGRESS_NANOS, FRAGMENT_BYTES, wholeRevisionBytes),
+            new WatchHub.Settings(
+                PROGRESS_NANOS, FRAGMENT_BYTES, wholeRevisionBytes, 64 << 20, () -> false),
             failure -> {
               throw new AssertionError(failure);
             });

@@ -265,4 +265,25 @@ final class WatchBugsTest {
     assertThat(hub.hub.eventsHeld()).isZero();
     assertThat(late.revisions()).isEqualTo(revisions(2, 4)).isEqualTo(synced.revisions());
   }
+
+  @Test
+  void watchersWithoutEnd_leaveMemoryForOtherStreams_andGiveItBack() {
+    var full = new HandDrivenHub();
+    String key = "k".repeat(1 << 20);
+    for (int round = 0; round < 3; round++) {
+      var greedy = full.new Client();
+      for (int i = 0; i < 20; i++) {
+        greedy.watch(key, "", 0);
+      }
+      var other = full.new Client();
+      other.watch(key, "", 0);
+      full.settle();
+
+      assertThat(greedy.stream.watchers()).hasSize(16);
+      assertThat(greedy.responses.getLast().getCancelReason()).isEqualTo(WatchHub.NO_MEMORY);
+      assertThat(other.stream.watchers()).hasSize(1);
+      full.hub.closed(greedy.stream);
+      full.hub.closed(other.stream);
+    }
+  }
 }

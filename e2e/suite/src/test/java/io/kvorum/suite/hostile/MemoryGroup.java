@@ -1,0 +1,61 @@
+package io.kvorum.suite.hostile;
+
+import io.kvorum.testkit.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/// A limit on the memory of a program, as a container has one: a control group below that of the
+/// tests. Where none can be made, the JVM is told the limit instead, and nobody enforces it.
+final class MemoryGroup implements AutoCloseable {
+
+  private final int megabytes;
+  private final Optional<Path> folder;
+
+  MemoryGroup(int megabytes) {
+    this.megabytes = megabytes;
+    this.folder = make();
+  }
+
+  /// In version 1 only: in version 2 a group that has processes can't limit groups below it.
+  private Optional<Path> make() {
+    try {
+      for (String line : Files.readAllLines(Path.of("/proc/self/cgroup"))) {
+        String[] parts = line.split(":", 3);
+        if (parts[1].equals("memory")) {
+          Path group =
+              Files.createTempDirectory(Path.of("/sys/fs/cgroup/memory", parts[2]), "kvorum");
+          Files.writeString(group.resolve("memory.limit_in_bytes"), megabytes + "M");
+          return Optional.of(group);
+        }
+      }
+    } catch (IOException _) {
+      // Not root, or in a container.
+    }
+    return Optional.empty();
+  }
+
+  /// The launcher with these words, within the limit.
+  Program.Launch limit(List<String> words) {
+    return folder
+        .map(group ->
+            Program.command("sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", group + "/cgroup.procs"))
+        .orElseGet(() -> Program.command("env", "KVORUM_JAVA_OPTS=-XX:MaxRAM=" + megabytes + "m"))
+        .with(words.toArray(String[]::new))
+        .environment("KVORUM_BUILD", "skip");
+  }
+
+  @Override
+  public String toString() {
+    return megabytes + " MB" + (folder.isPresent() ? " in a control group" : " as the JVM is told");
+  }
+
+  @Override
+  public void close() throws IOException {
+    if (folder.isPresent()) {
+      Files.delete(folder.get());
+    }
+  }
+}

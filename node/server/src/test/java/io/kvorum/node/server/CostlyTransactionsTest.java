@@ -1,0 +1,86 @@
+package io.kvorum.node.server;
+
+import static io.kvorum.node.server.Calls.bytes;
+import static io.kvorum.node.server.Calls.errorOf;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.proto.etcd.Compare;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.RequestOp;
+import io.kvorum.node.proto.etcd.TxnRequest;
+import io.kvorum.node.server.api.ApiError;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Transactions of a few kilobytes that ask for minutes of work.
+final class CostlyTransactionsTest {
+
+  private static final int KEYS = 20;
+  private static final int OPERATIONS = 127;
+  private static final String TOO_MUCH = "RESOURCE_EXHAUSTED " + ApiError.TOO_MUCH_WORK.text();
+
+  @TempDir Path folder;
+
+  @Test
+  void sameKeysAgainAndAgain_areRefused_beforeTheyEnterTheLog() {
+    try (var cluster = LocalCluster.started(folder, 1)) {
+      LocalCluster.Node node = cluster.node(1);
+      for (int i = 0; i < KEYS; i++) {
+        Calls.put(node, "k" + i, "v".repeat(1 << 20));
+      }
+      RangeRequest all =
+          RangeRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l")).build();
+      var exist =
+          Compare.newBuilder()
+              .setKey(bytes("k"))
+              .setRangeEnd(bytes("l"))
+              .setResult(Compare.CompareResult.GREATER);
+      List<TxnRequest.Builder> costly =
+          List.of(
+              reading(_ -> all.toBuilder().setMinModRevision(Long.MAX_VALUE)),
+              reading(_ -> all.toBuilder().setKeysOnly(true).setRevision(KEYS)),
+              reading(_ -> all.toBuilder().setCountOnly(true)),
+              TxnRequest.newBuilder()
+                  .addAllCompare(Collections.nCopies(OPERATIONS, exist.build())));
+      for (TxnRequest.Builder txn : costly) {
+        assertThat(answer(node, txn)).isEqualTo(TOO_MUCH);
+        assertThat(answer(node, writing(txn))).isEqualTo(TOO_MUCH);
+      }
+      assertThat(answer(node, reading(_ -> all.toBuilder()))).contains("the answer is too large");
+      assertThat(answer(node, writing(reading(_ -> all.toBuilder())))).isEqualTo(TOO_MUCH);
+      assertThat(Calls.get(node, "written")).isEmpty();
+
+      TxnRequest.Builder eachOnce =
+          reading(i ->
+              all.toBuilder()
+                  .setKey(bytes("k" + i))
+                  .setRangeEnd(bytes("k" + i + "/"))
+                  .setKeysOnly(true));
+      assertThat(answer(node, eachOnce)).isEqualTo("OK");
+      assertThat(answer(node, writing(eachOnce))).isEqualTo("OK");
+      assertThat(Calls.get(node, "written")).isEqualTo("yes");
+    }
+  }
+
+  private static TxnRequest.Builder reading(IntFunction<RangeRequest.Builder> range) {
+    var txn = TxnRequest.newBuilder();
+    for (int i = 0; i < OPERATIONS; i++) {
+      txn.addSuccess(RequestOp.newBuilder().setRequestRange(range.apply(i)));
+    }
+    return txn;
+  }
+
+  private static TxnRequest.Builder writing(TxnRequest.Builder txn) {
+    return txn.addSuccess(RequestOp.newBuilder().setRequestPut(Calls.putRequest("written", "yes")));
+  }
+
+  private static String answer(LocalCluster.Node node, TxnRequest.Builder txn) {
+    return errorOf(() -> {
+      var _ = node.kv().txn(txn.build());
+    });
+  }
+}
