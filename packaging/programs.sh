@@ -23,6 +23,8 @@ node_flags=(
 [[ ${KVORUM_JAVA_OPTS:-} =~ -Xm|HeapSize|NewSize|RAMPercentage|GC ]] \
   || node_flags+=(-Xms64m -XX:NewSize=40m -XX:MaxNewSize=40m -XX:SurvivorRatio=6 -XX:TargetSurvivorRatio=90
     -XX:MinRAMPercentage=25 -Dkvorum.heap-growth=64 -XX:MaxHeapFreeRatio=50 -XX:-ShrinkHeapInSteps)
+# The C library keeps what RocksDB has freed until it is asked to give it back.
+[[ $OSTYPE != linux-gnu* ]] || node_flags+=(-XX:TrimNativeHeapInterval=10000)
 ctl_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Dio.netty.jfr.enabled=false
   -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
 # Both do little and shall not take the processor from members for their own compilation.
