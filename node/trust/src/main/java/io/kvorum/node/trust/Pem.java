@@ -1,6 +1,7 @@
 package io.kvorum.node.trust;
 
 import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
 import java.security.KeyFactory;
@@ -58,6 +59,13 @@ public final class Pem {
       throw new CertificateException("holds no certificate (expected -----BEGIN CERTIFICATE-----)");
     }
     return certificates;
+  }
+
+  /// One block, such as a `CERTIFICATE` or a `PRIVATE KEY`.
+  public static String text(String what, byte[] bytes) {
+    String body =
+        Base64.getMimeEncoder(64, "\n".getBytes(StandardCharsets.US_ASCII)).encodeToString(bytes);
+    return "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(what, body, what);
   }
 
   /// The first private key of the text.

@@ -1,20 +1,12 @@
 package io.kvorum.node.server.tls;
 
 import io.kvorum.node.server.config.StartFailure;
-import io.kvorum.node.trust.Der;
+import io.kvorum.node.trust.KeyMatch;
 import io.kvorum.node.trust.ShownChain;
-import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
-import java.security.PublicKey;
-import java.security.Signature;
 import java.security.cert.X509Certificate;
-import java.security.interfaces.ECPrivateKey;
-import java.security.interfaces.RSAPrivateKey;
-import java.security.interfaces.RSAPublicKey;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,7 +32,7 @@ record KeyPairFiles(List<X509Certificate> chain, PrivateKey key) {
   }
 
   private void requireMatch(String certificate, String keyFile) {
-    if (!isKeyOfLeaf()) {
+    if (!new KeyMatch(key, leaf().getPublicKey()).holds()) {
       throw StartFailure.configuration(
           keyFile
               + " is not the key of "
@@ -49,58 +41,6 @@ record KeyPairFiles(List<X509Certificate> chain, PrivateKey key) {
               + leaf().getSubjectX500Principal()
               + ")");
     }
-  }
-
-  /// What both files say is compared where that is enough: a signature takes a tenth of a second in
-  /// a JVM that has just begun.
-  private boolean isKeyOfLeaf() {
-    if (key instanceof RSAPrivateKey rsa && leaf().getPublicKey() instanceof RSAPublicKey shown) {
-      return rsa.getModulus().equals(shown.getModulus());
-    }
-    return ownPublicPart()
-        .map(part -> Arrays.equals(part, publicBits(leaf().getPublicKey())))
-        .orElseGet(this::signsForLeaf);
-  }
-
-  /// The public key that most tools write into the file of an elliptic curve's private one.
-  private Optional<byte[]> ownPublicPart() {
-    if (!(key instanceof ECPrivateKey)) {
-      return Optional.empty();
-    }
-    // PKCS #8 holds the version, the algorithm, and the key as SEC 1 has it.
-    byte[] sec1 = Der.decode(Der.decode(key.getEncoded()).getFirst().content()).get(2).content();
-    return Der.decode(Der.decode(sec1).getFirst().content()).stream()
-        .filter(part -> part.tag() == Der.PUBLIC_KEY)
-        .map(part -> Der.decode(part.content()).getFirst().content())
-        .findFirst();
-  }
-
-  private static byte[] publicBits(PublicKey key) {
-    return Der.decode(Der.decode(key.getEncoded()).getFirst().content()).getLast().content();
-  }
-
-  private boolean signsForLeaf() {
-    byte[] probe = {1, 2, 3};
-    try {
-      Signature signature = Signature.getInstance(algorithm());
-      signature.initSign(key);
-      signature.update(probe);
-      byte[] signed = signature.sign();
-      signature.initVerify(leaf().getPublicKey());
-      signature.update(probe);
-      return signature.verify(signed);
-    } catch (GeneralSecurityException _) {
-      // A key of another kind fails already when it signs or verifies.
-      return false;
-    }
-  }
-
-  private String algorithm() {
-    return switch (leaf().getPublicKey().getAlgorithm()) {
-      case "EC" -> "SHA256withECDSA";
-      case "RSA" -> "SHA256withRSA";
-      case String other -> other;
-    };
   }
 
   /// Who is shown it decides. After a loss of power the clock may be wrong for a while, and a
