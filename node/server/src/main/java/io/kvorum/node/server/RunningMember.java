@@ -35,10 +35,12 @@ import io.kvorum.node.server.api.Defragmentation;
 import io.kvorum.node.server.api.KvService;
 import io.kvorum.node.server.api.MaintenanceService;
 import io.kvorum.node.server.api.OpenStreams;
+import io.kvorum.node.server.api.VersionTrailer;
 import io.kvorum.node.server.auth.Authentication;
 import io.kvorum.node.server.auth.OpenPeerPort;
 import io.kvorum.node.server.comparison.StateComparison;
 import io.kvorum.node.server.comparison.StateHashes;
+import io.kvorum.node.server.config.Version;
 import io.kvorum.node.server.lease.LeaseDesk;
 import io.kvorum.node.server.lease.LeaseDriver;
 import io.kvorum.node.server.lease.LeaseObserver;
@@ -479,11 +481,15 @@ public final class RunningMember implements Member {
             new WatchService(hub, backend, streams),
             leaseService,
             clusterService,
-            new MaintenanceService(
-                backend,
-                admission,
-                config.versions().api(),
-                new Defragmentation(() -> home.current().store().defragment(), backend.counters())),
+            () ->
+                ServerInterceptors.intercept(
+                    new MaintenanceService(
+                        backend,
+                        admission,
+                        config.versions().api(),
+                        new Defragmentation(
+                            () -> home.current().store().defragment(), backend.counters())),
+                    new VersionTrailer(Version.product())),
             authentication.service(admission),
             new HealthStatusManager().getHealthService());
     return Stream.concat(own, concurrency.services().stream())

@@ -1,0 +1,33 @@
+package io.kvorum.node.server.api;
+
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+
+/// Tells the product's version to a caller who asks for it by the header `kvorum-version`, in a
+/// trailer of that name. The version in the answer of Status is that of etcd's API.
+public record VersionTrailer(String version) implements ServerInterceptor {
+
+  private static final Metadata.Key<String> KEY =
+      Metadata.Key.of("kvorum-version", Metadata.ASCII_STRING_MARSHALLER);
+
+  @Override
+  public <Q, S> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
+    if (!headers.containsKey(KEY)) {
+      return next.startCall(call, headers);
+    }
+    return next.startCall(
+        new SimpleForwardingServerCall<>(call) {
+          @Override
+          public void close(Status status, Metadata trailers) {
+            trailers.put(KEY, version);
+            super.close(status, trailers);
+          }
+        },
+        headers);
+  }
+}
