@@ -206,6 +206,7 @@ final class PodWorker {
     Duration wait = IDLE_LOOK;
     if (!PodStatus.isOver(pod)) {
       String policy = Json.text(pod, "spec", "restartPolicy");
+      refreshVolumes(pod);
       wait = stepInit(pod, policy);
       if (initDone()) {
         for (ContainerRun run : main) {
@@ -215,6 +216,15 @@ final class PodWorker {
     }
     publish(pod);
     return wait;
+  }
+
+  /// As with a real kubelet, a changed Secret or ConfigMap reaches the files after a while.
+  private void refreshVolumes(ObjectNode pod) {
+    try {
+      site.volumes().refresh(new CommandLine.Place(pod, address, Map.of(), site.cluster()));
+    } catch (CommandLine.Missing _) {
+      // The files of an object that is gone stay.
+    }
   }
 
   private boolean initDone() {

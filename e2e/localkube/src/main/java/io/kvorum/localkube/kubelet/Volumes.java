@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -48,6 +50,15 @@ final class Volumes {
           subPath.isEmpty() ? folder : made(folder.resolve(subPath)));
     }
     return mounts;
+  }
+
+  /// Fills the Pod's own folders anew.
+  void refresh(CommandLine.Place place) {
+    for (JsonNode volume : Json.items(place.pod(), "spec", "volumes")) {
+      if (!Json.has(volume, "persistentVolumeClaim")) {
+        folder(volume, place);
+      }
+    }
   }
 
   /// Removes what belongs to a Pod alone.
@@ -110,7 +121,10 @@ final class Volumes {
   private static void write(Path file, byte[] value) {
     try {
       Files.createDirectories(file.getParent());
-      Files.write(file, value);
+      if (!Files.exists(file) || !Arrays.equals(Files.readAllBytes(file), value)) {
+        Path next = Files.write(file.resolveSibling("..next"), value);
+        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+      }
     } catch (IOException e) {
       throw new UncheckedIOException("cannot write the volume file " + file, e);
     }
