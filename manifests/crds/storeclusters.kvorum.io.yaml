@@ -14,6 +14,12 @@ spec:
   scope: Namespaced
   versions:
   - additionalPrinterColumns:
+    - jsonPath: .status.verdict
+      name: Verdict
+      type: string
+    - jsonPath: .status.mayFail
+      name: May-Fail
+      type: integer
     - jsonPath: .status.readyReplicas
       name: Ready
       type: integer
@@ -641,6 +647,14 @@ spec:
                             type: string
                         type: object
                     type: object
+                  spec:
+                    description: 'A Pod spec that is merged over the operator''s and
+                      over the fields beside it, as kubectl patch merges: env, sidecars,
+                      init containers, volumes, a service account. The member''s container
+                      is called store. Its image, command, ports, probes and data
+                      volume stay the operator''s.'
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
                   terminationGracePeriodSeconds:
                     description: 'Seconds a member gets to stop by itself. Default:
                       30.'
@@ -664,7 +678,8 @@ spec:
                       type: object
                     type: array
                   topologySpreadConstraints:
-                    description: How the Pods spread over zones.
+                    description: 'How the Pods spread, in place of the default: evenly
+                      over zones.'
                     items:
                       properties:
                         labelSelector:
@@ -741,6 +756,38 @@ spec:
                       x-kubernetes-int-or-string: true
                     type: object
                 type: object
+              service:
+                description: The Service by which clients reach the members.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Annotations of the Service, such as those of a load
+                      balancer.
+                    type: object
+                  ipFamilies:
+                    description: IPv4, IPv6 or both. Kubernetes never changes the
+                      first of a Service.
+                    items:
+                      pattern: ^IPv[46]$
+                      type: string
+                    maxItems: 2
+                    type: array
+                  ipFamilyPolicy:
+                    description: SingleStack, PreferDualStack or RequireDualStack.
+                    pattern: ^(SingleStack|PreferDualStack|RequireDualStack)$
+                    type: string
+                  loadBalancerSourceRanges:
+                    description: 'The address ranges that may use a load balancer.
+                      Default: all.'
+                    items:
+                      type: string
+                    type: array
+                  type:
+                    description: 'ClusterIP, NodePort or LoadBalancer. Default: ClusterIP.'
+                    pattern: ^(ClusterIP|NodePort|LoadBalancer)$
+                    type: string
+                type: object
               storage:
                 default:
                   size: 8Gi
@@ -790,10 +837,12 @@ spec:
                   rule: has(self.storageClassName) == has(oldSelf.storageClassName)
                     && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
               tls:
-                description: TLS, for each plane by itself. An absent plane is plaintext.
+                description: Encryption. Without it members encrypt among themselves;
+                  {} encrypts clients, too.
                 properties:
                   client:
-                    description: Between clients and members.
+                    description: 'Between clients and members. Default: {} if tls
+                      is empty, else plaintext.'
                     properties:
                       clientAuth:
                         description: 'Whether clients must show a certificate: Required
@@ -801,6 +850,23 @@ spec:
                           peer plane.'
                         pattern: ^(Required|None)$
                         type: string
+                      issuerRef:
+                        description: The issuer of cert-manager. It must fill in ca.crt.
+                        properties:
+                          group:
+                            description: 'Its API group. Default: cert-manager.io.'
+                            type: string
+                          kind:
+                            description: 'Issuer or ClusterIssuer. Default: Issuer.'
+                            type: string
+                          name:
+                            description: Name of the issuer.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
                       secretRef:
                         description: The Secret with tls.crt, tls.key and ca.crt.
                         properties:
@@ -813,20 +879,23 @@ spec:
                         - name
                         type: object
                       source:
-                        description: 'Secret: the certificates stand in the Secret
-                          of secretRef.'
-                        pattern: ^Secret$
+                        default: Operator
+                        description: 'Operator: a certificate authority that the operator
+                          makes and renews. CertManager: the issuer of issuerRef.
+                          Secret: the Secret of secretRef. None: plaintext.'
+                        pattern: ^(Operator|CertManager|Secret|None)$
                         type: string
-                    required:
-                    - source
                     type: object
                     x-kubernetes-validations:
-                    - message: 'tls secretRef: required with source Secret; name a
-                        Secret with tls.crt, tls.key, ca.crt'
-                      rule: self.source != 'Secret' || has(self.secretRef)
+                    - message: 'tls secretRef: required with source Secret and with
+                        no other; name a Secret with tls.crt, tls.key, ca.crt'
+                      rule: (self.source == 'Secret') == has(self.secretRef)
+                    - message: 'tls issuerRef: required with source CertManager and
+                        with no other'
+                      rule: (self.source == 'CertManager') == has(self.issuerRef)
                   peer:
-                    description: Between members. Every member shows and demands a
-                      certificate.
+                    description: 'Between members. Every member shows and demands
+                      a certificate. Default: {}.'
                     properties:
                       clientAuth:
                         description: 'Whether clients must show a certificate: Required
@@ -834,6 +903,23 @@ spec:
                           peer plane.'
                         pattern: ^(Required|None)$
                         type: string
+                      issuerRef:
+                        description: The issuer of cert-manager. It must fill in ca.crt.
+                        properties:
+                          group:
+                            description: 'Its API group. Default: cert-manager.io.'
+                            type: string
+                          kind:
+                            description: 'Issuer or ClusterIssuer. Default: Issuer.'
+                            type: string
+                          name:
+                            description: Name of the issuer.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
                       secretRef:
                         description: The Secret with tls.crt, tls.key and ca.crt.
                         properties:
@@ -846,18 +932,26 @@ spec:
                         - name
                         type: object
                       source:
-                        description: 'Secret: the certificates stand in the Secret
-                          of secretRef.'
-                        pattern: ^Secret$
+                        default: Operator
+                        description: 'Operator: a certificate authority that the operator
+                          makes and renews. CertManager: the issuer of issuerRef.
+                          Secret: the Secret of secretRef. None: plaintext.'
+                        pattern: ^(Operator|CertManager|Secret|None)$
                         type: string
-                    required:
-                    - source
                     type: object
                     x-kubernetes-validations:
-                    - message: 'tls secretRef: required with source Secret; name a
-                        Secret with tls.crt, tls.key, ca.crt'
-                      rule: self.source != 'Secret' || has(self.secretRef)
+                    - message: 'tls secretRef: required with source Secret and with
+                        no other; name a Secret with tls.crt, tls.key, ca.crt'
+                      rule: (self.source == 'Secret') == has(self.secretRef)
+                    - message: 'tls issuerRef: required with source CertManager and
+                        with no other'
+                      rule: (self.source == 'CertManager') == has(self.issuerRef)
                 type: object
+                x-kubernetes-validations:
+                - message: 'spec.tls: with peer alone clients would not be encrypted
+                    any more; add client: {}, or client: {source: None}'
+                  rule: has(oldSelf.peer) || has(oldSelf.client) || !has(self.peer)
+                    || has(self.client)
               version:
                 description: The version of the store, which is the tag of its image.
                 pattern: ^[0-9A-Za-z_][0-9A-Za-z_.-]{0,63}$
@@ -885,7 +979,7 @@ spec:
               conditions:
                 description: Ready, Reconciling, Stalled, Available, QuorumHealthy,
                   Progressing, Degraded, MembersUpToDate, ClusterIDConsistent, AlarmsClear,
-                  OperatorReachesMembers, SpecAccepted.
+                  OperatorReachesMembers, SpecAccepted, CertificatesReady, SurvivesZoneLoss.
                 items:
                   properties:
                     lastTransitionTime:
@@ -924,6 +1018,10 @@ spec:
               leader:
                 description: Name of the leader.
                 type: string
+              mayFail:
+                description: How many more voters may fail, or be drained, before
+                  the cluster stops serving.
+                type: integer
               members:
                 description: The members, by name.
                 items:
@@ -953,7 +1051,7 @@ spec:
                       description: Leader, Voter, Learner or None.
                       type: string
                     version:
-                      description: Version of its image.
+                      description: The version that it says it runs.
                       type: string
                   type: object
                 type: array
@@ -999,6 +1097,14 @@ spec:
                 type: integer
               selector:
                 description: Label selector of the members' Pods.
+                type: string
+              tlsDefaults:
+                description: Whether the defaults of spec.tls hold. False for a cluster
+                  that is older than they are, until its spec is edited.
+                type: boolean
+              verdict:
+                description: Healthy, Working, Degraded, Stalled, Down, Unknown or
+                  Hibernated.
                 type: string
               version:
                 description: The lowest version that runs.

@@ -14,7 +14,7 @@ public record MemberStatus(
     @JsonPropertyDescription("Leader, Voter, Learner or None.") @Nullable String role,
     @JsonPropertyDescription("Whether it answers and sees the leader.") @Nullable Boolean healthy,
     @JsonPropertyDescription("What is wrong with it, if anything.") @Nullable String message,
-    @JsonPropertyDescription("Version of its image.") @Nullable String version,
+    @JsonPropertyDescription("The version that it says it runs.") @Nullable String version,
     @JsonPropertyDescription("Node of its Pod.") @Nullable String node,
     @JsonPropertyDescription("Size of its data, rounded.") @Nullable String dbSize,
     @JsonPropertyDescription("Since when it has not answered.") @Nullable String downSince) {}

@@ -3,6 +3,8 @@ package io.kvorum.crds;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.crd.generator.annotation.PreserveUnknownFields;
 import io.fabric8.generator.annotation.Max;
 import io.fabric8.generator.annotation.Min;
 import io.fabric8.kubernetes.api.model.Affinity;
@@ -13,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// What is added to each member's Pod. Probes, ports and volumes belong to the operator.
+/// What is added to each member's Pod. Probes, ports and the data volume belong to the operator.
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record PodTemplateSpec(
@@ -25,7 +27,7 @@ public record PodTemplateSpec(
             "Scheduling preferences, in place of the default, which is: apart from each other by"
                 + " node where possible.")
         @Nullable Affinity affinity,
-    @JsonPropertyDescription("How the Pods spread over zones.")
+    @JsonPropertyDescription("How the Pods spread, in place of the default: evenly over zones.")
         @Nullable List<TopologySpreadConstraint> topologySpreadConstraints,
     @JsonPropertyDescription(
             "Security context of the Pod, in place of the default, which satisfies the restricted"
@@ -35,7 +37,11 @@ public record PodTemplateSpec(
     @Min(1)
         @Max(3600)
         @JsonPropertyDescription("Seconds a member gets to stop by itself. Default: 30.")
-        @Nullable Long terminationGracePeriodSeconds) {
+        @Nullable Long terminationGracePeriodSeconds,
+    @PreserveUnknownFields
+        @JsonPropertyDescription(
+            "A Pod spec that is merged over the operator's and over the fields beside it, as kubectl patch merges: env, sidecars, init containers, volumes, a service account. The member's container is called store. Its image, command, ports, probes and data volume stay the operator's.")
+        @Nullable ObjectNode spec) {
 
   /// Labels and annotations; keys of the operator's own group are refused by its controller.
   @JsonIgnoreProperties(ignoreUnknown = true)

@@ -17,6 +17,14 @@ import io.fabric8.kubernetes.model.annotation.Version;
 @Singular("storecluster")
 @ShortNames("kvc")
 @AdditionalPrinterColumn(
+    name = "Verdict",
+    jsonPath = ".status.verdict",
+    type = AdditionalPrinterColumn.Type.STRING)
+@AdditionalPrinterColumn(
+    name = "May-Fail",
+    jsonPath = ".status.mayFail",
+    type = AdditionalPrinterColumn.Type.INTEGER)
+@AdditionalPrinterColumn(
     name = "Ready",
     jsonPath = ".status.readyReplicas",
     type = AdditionalPrinterColumn.Type.INTEGER)

@@ -42,7 +42,8 @@ public record StoreClusterSpec(
     @JsonPropertyDescription("Settings of the store itself.") @Nullable ConfigSpec config,
     @JsonPropertyDescription("What is added to each member's Pod.")
         @Nullable PodTemplateSpec podTemplate,
-    @JsonPropertyDescription("TLS, for each plane by itself. An absent plane is plaintext.")
+    @JsonPropertyDescription(
+            "Encryption. Without it members encrypt among themselves; {} encrypts clients, too.")
         @Nullable TlsSpec tls,
     @JsonPropertyDescription("When a failed member is replaced by a new one.")
         @Nullable FailurePolicySpec failurePolicy,
@@ -50,4 +51,6 @@ public record StoreClusterSpec(
         @JsonPropertyDescription(
             "When members that are well may be restarted for an edit. Repairs do not wait for it."
                 + " Default: at any time.")
-        @Nullable List<MaintenanceWindowSpec> maintenanceWindows) {}
+        @Nullable List<MaintenanceWindowSpec> maintenanceWindows,
+    @JsonPropertyDescription("The Service by which clients reach the members.")
+        @Nullable ServiceSpec service) {}

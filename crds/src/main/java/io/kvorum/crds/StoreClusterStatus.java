@@ -50,11 +50,19 @@ public record StoreClusterStatus(
     @JsonPropertyDescription(
             "Ready, Reconciling, Stalled, Available, QuorumHealthy, Progressing, Degraded,"
                 + " MembersUpToDate, ClusterIDConsistent, AlarmsClear, OperatorReachesMembers,"
-                + " SpecAccepted.")
-        @Nullable List<Condition> conditions) {
+                + " SpecAccepted, CertificatesReady, SurvivesZoneLoss.")
+        @Nullable List<Condition> conditions,
+    @JsonPropertyDescription("Healthy, Working, Degraded, Stalled, Down, Unknown or Hibernated.")
+        @Nullable String verdict,
+    @JsonPropertyDescription(
+            "How many more voters may fail, or be drained, before the cluster stops serving.")
+        @Nullable Integer mayFail,
+    @JsonPropertyDescription(
+            "Whether the defaults of spec.tls hold. False for a cluster that is older than they are, until its spec is edited.")
+        @Nullable Boolean tlsDefaults) {
 
   public static final StoreClusterStatus EMPTY =
       new StoreClusterStatus(
           null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
-          null, null, null, null);
+          null, null, null, null, null, null, null);
 }

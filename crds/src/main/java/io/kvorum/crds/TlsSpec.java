@@ -3,12 +3,20 @@ package io.kvorum.crds;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import io.fabric8.generator.annotation.ValidationRule;
 import org.jspecify.annotations.Nullable;
 
 /// TLS for each plane by itself.
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
+@ValidationRule(
+    value = "has(oldSelf.peer) || has(oldSelf.client) || !has(self.peer) || has(self.client)",
+    message =
+        "spec.tls: with peer alone clients would not be encrypted any more; add client: {}, or client: {source: None}")
 public record TlsSpec(
-    @JsonPropertyDescription("Between members. Every member shows and demands a certificate.")
+    @JsonPropertyDescription(
+            "Between members. Every member shows and demands a certificate. Default: {}.")
         @Nullable TlsPlaneSpec peer,
-    @JsonPropertyDescription("Between clients and members.") @Nullable TlsPlaneSpec client) {}
+    @JsonPropertyDescription(
+            "Between clients and members. Default: {} if tls is empty, else plaintext.")
+        @Nullable TlsPlaneSpec client) {}

@@ -1,5 +1,6 @@
 package io.kvorum.operator;
 
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
@@ -27,6 +28,8 @@ import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.Settings;
 import io.kvorum.operator.status.Report;
 import io.kvorum.operator.store.Stores;
+import io.kvorum.operator.tls.Bundles;
+import io.kvorum.operator.tls.Encryption;
 import java.net.HttpURLConnection;
 import java.time.Clock;
 import java.time.Duration;
@@ -75,6 +78,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
 
   private final Map<ResourceID, Refusals> refusals = new ConcurrentHashMap<>();
 
+  private final Map<ResourceID, Bundles> bundles = new ConcurrentHashMap<>();
   private final Renewals renewals;
 
   ClusterReconciler(KubernetesClient client, Stores stores, Options options) {
@@ -97,7 +101,8 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
   public UpdateControl<StoreCluster> reconcile(StoreCluster cached, Context<StoreCluster> context) {
     ResourceID id = ResourceID.fromResource(cached);
     StoreCluster cluster = newest(id, cached);
-    Settings settings = Settings.of(cluster);
+    String namespace = cluster.getMetadata().getNamespace();
+    Settings settings = Settings.of(cluster, informers.volumes(namespace, id.getName()));
     if (context.isPrimaryResourceDeleted() || cluster.isMarkedForDeletion()) {
       forget(id);
       if (!context.isPrimaryResourceDeleted() && cluster.hasFinalizer(Labels.FINALIZER)) {
@@ -106,7 +111,12 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
       return UpdateControl.noUpdate();
     }
     Refusals refused = refusals.computeIfAbsent(id, _ -> new Refusals());
-    Sight sight = observer.observe(cluster, settings, refused.at(clock.instant()));
+    // With those of an earlier cluster of the name, which may be about to be taken over.
+    List<Pod> pods = informers.pods(namespace, id.getName());
+    Encryption encryption =
+        bundles.computeIfAbsent(id, _ -> new Bundles(client)).keep(settings, pods, clock.instant());
+    settings = settings.trusting(encryption.authorities());
+    Sight sight = observer.observe(cluster, settings, encryption, refused.at(clock.instant()));
     Decision decision = decide(id, settings, sight.observed());
     Step step = decision.step();
     StoreClusterStatus before = cluster.getStatus();
@@ -137,6 +147,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
     written.remove(id);
     logged.remove(id);
     refusals.remove(id);
+    bundles.remove(id);
   }
 
   private static Report.Taken taken(Decision decision, Outcome outcome) {

@@ -148,6 +148,9 @@ public final class Ownership {
         && object.getMetadata().getLabels().containsKey(Labels.INSTANCE)) {
       operations.add(new Operation("remove", label(Labels.INSTANCE), null));
     }
+    if (object instanceof PersistentVolumeClaim && settings.tlsDefaults()) {
+      operations.add(new Operation("add", label(Labels.TLS_DEFAULTS), "true"));
+    }
     recent.wrote(patch(object, operations));
   }
 

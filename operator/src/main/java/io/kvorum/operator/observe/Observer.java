@@ -9,7 +9,6 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
-import io.kvorum.crds.TlsPlaneSpec;
 import io.kvorum.operator.plan.Health;
 import io.kvorum.operator.plan.Latches;
 import io.kvorum.operator.plan.Listed;
@@ -24,6 +23,7 @@ import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Labels;
+import io.kvorum.operator.pods.Plane;
 import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.pods.Settings;
 import io.kvorum.operator.store.Endpoint;
@@ -32,6 +32,8 @@ import io.kvorum.operator.store.StatusReply;
 import io.kvorum.operator.store.StoreException;
 import io.kvorum.operator.store.Stores;
 import io.kvorum.operator.store.Stores.StatusOutcome;
+import io.kvorum.operator.tls.Encryption;
+import io.kvorum.operator.tls.Secrets;
 import java.net.URI;
 import java.time.Clock;
 import java.time.Duration;
@@ -39,7 +41,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,13 +59,12 @@ public final class Observer {
   private static final int LIST_ATTEMPTS = 2;
 
   /// A Pod that is still being made by then may lack something.
-  private static final Duration SLOW_TO_START = Duration.ofSeconds(15);
+  private static final Duration SLOW_TO_START = Duration.ofSeconds(45);
 
   private final KubernetesClient client;
   private final ClusterState caches;
   private final Stores stores;
   private final Applied applied;
-  private final CertificateTrial certificates;
   private final PodTrial trial;
   private final Clock clock;
 
@@ -74,22 +74,18 @@ public final class Observer {
     this.caches = caches;
     this.stores = stores;
     this.applied = applied;
-    this.certificates = new CertificateTrial(client);
-    this.trial = new PodTrial(client, certificates);
+
+    this.trial = new PodTrial(client);
     this.clock = clock;
   }
 
   /// `refused` are the steps that Kubernetes refused lately.
-  public Sight observe(StoreCluster cluster, Settings settings, Map<Step, String> refused) {
+  public Sight observe(
+      StoreCluster cluster, Settings settings, Encryption encryption, Map<Step, String> refused) {
     Naming naming = settings.naming();
     Latches latches = StatusText.latches(cluster.getStatus());
     Map<String, StoreMember> records = records(settings);
-    Map<String, Pod> pods = new TreeMap<>();
-    for (Pod pod : caches.pods(naming.namespace(), naming.cluster())) {
-      if (Labels.areOf(settings, pod.getMetadata().getLabels())) {
-        pods.put(pod.getMetadata().getName(), pod);
-      }
-    }
+    Map<String, Pod> pods = pods(settings);
     Map<String, Endpoint> endpoints = endpoints(settings, pods);
     Map<String, StatusOutcome> statuses = stores.statuses(endpoints);
     stores.keepOnly(
@@ -122,8 +118,22 @@ public final class Observer {
             clusterId(statuses),
             leftovers(settings, records, pods, volumes),
             new Observed.Refused(
-                trial.refusal(settings, settings.desired(), pods.values(), now), refused));
-    return new Sight(observed, details(settings, pods, statuses, now), endpoints);
+                encryption.usable()
+                    ? trial.refusal(settings, settings.desired(), pods.values(), now)
+                    : encryption.refusal(),
+                refused));
+    return new Sight(observed, details(pods, statuses, now), endpoints, encryption);
+  }
+
+  private Map<String, Pod> pods(Settings settings) {
+    Naming naming = settings.naming();
+    Map<String, Pod> pods = new TreeMap<>();
+    for (Pod pod : caches.pods(naming.namespace(), naming.cluster())) {
+      if (Labels.areOf(settings, pod.getMetadata().getLabels())) {
+        pods.put(pod.getMetadata().getName(), pod);
+      }
+    }
+    return pods;
   }
 
   private Map<String, StoreMember> records(Settings settings) {
@@ -153,17 +163,14 @@ public final class Observer {
   /// Each Pod is asked as it was made, whatever the spec says by now.
   private Map<String, Endpoint> endpoints(Settings settings, Map<String, Pod> pods) {
     var endpoints = new TreeMap<String, Endpoint>();
-    var secrets = new HashMap<String, Endpoint.Certificates>();
+    var secrets = new Secrets(client, settings);
     for (Pod pod : pods.values()) {
       String address = pod.getStatus() == null ? null : pod.getStatus().getPodIP();
       if (address != null && !address.isEmpty()) {
         String name = pod.getMetadata().getName();
         boolean https = "https".equals(Pods.annotation(pod, Labels.CLIENT_SCHEME));
         Endpoint.Certificates tls =
-            https
-                ? secrets.computeIfAbsent(
-                    PodTemplate.clientSecret(pod), each -> certificates.read(settings, each))
-                : null;
+            https ? secrets.read(PodTemplate.secret(pod, Plane.CLIENT)) : null;
         endpoints.put(
             name, new Endpoint(address, Naming.CLIENT_PORT, settings.naming().host(name), tls));
       }
@@ -268,15 +275,10 @@ public final class Observer {
             Objects.requireNonNullElse(url.getHost(), ""),
             url.getPort(),
             Objects.requireNonNullElse(url.getHost(), ""),
-            https ? certificatesOfSpec(settings) : null);
+            https
+                ? new Secrets(client, settings).read(Plane.CLIENT.bundle(settings.naming()))
+                : null);
     return health(latches, stores.statuses(Map.of(entry.id(), endpoint)).get(entry.id()));
-  }
-
-  private Endpoint.@Nullable Certificates certificatesOfSpec(Settings settings) {
-    TlsPlaneSpec plane = settings.clientTls();
-    return plane == null || plane.secretRef() == null
-        ? null
-        : certificates.read(settings, Objects.requireNonNullElse(plane.secretRef().name(), ""));
   }
 
   // ---- Kubernetes
@@ -435,8 +437,8 @@ public final class Observer {
                 .values()));
   }
 
-  private Map<String, Sight.Details> details(
-      Settings settings, Map<String, Pod> pods, Map<String, StatusOutcome> statuses, Instant now) {
+  private static Map<String, Sight.Details> details(
+      Map<String, Pod> pods, Map<String, StatusOutcome> statuses, Instant now) {
     var details = new TreeMap<String, Sight.Details>();
     pods.forEach((name, pod) -> {
       StatusReply reply =
@@ -445,20 +447,18 @@ public final class Observer {
           name,
           new Sight.Details(
               Objects.requireNonNullElse(pod.getSpec().getNodeName(), ""),
-              reply != null && settings.upstreamEtcd() ? reply.version() : Pods.version(pod),
+              reply == null ? "" : reply.version(),
               reply == null ? 0 : reply.dbSize(),
               reply == null ? List.of() : reply.errors(),
-              reply == null ? trouble(settings, pod, now) : "",
+              trouble(pod, reply != null, now),
               Pods.created(pod)));
     });
     return details;
   }
 
-  /// Of a Secret that is missing Kubernetes tells in Events only, and of one that is of no use not
-  /// at all.
-  private String trouble(Settings settings, Pod pod, Instant now) {
-    boolean slow = now.isAfter(Pods.created(pod).plus(SLOW_TO_START));
-    String fault = slow ? certificates.fault(settings, pod) : "";
-    return fault.isEmpty() ? Pods.words(pod) : fault;
+  private static String trouble(Pod pod, boolean answers, Instant now) {
+    String own = answers ? "" : Pods.words(pod);
+    boolean slow = now.isAfter(Pods.readinessSince(pod).plus(SLOW_TO_START));
+    return own.isEmpty() ? Pods.otherContainer(pod, slow) : own;
   }
 }

@@ -17,6 +17,7 @@ import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.pods.Settings;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -49,7 +50,8 @@ final class Pods {
         trouble(pod),
         ready ? 0 : container(pod).map(ContainerStatus::getRestartCount).orElse(0),
         exitCode(pod),
-        initialPeerUrls(pod));
+        initialPeerUrls(pod),
+        node.map(each -> label(each, PodTemplate.ZONE)).orElse(""));
   }
 
   private static Set<String> initialPeerUrls(Pod pod) {
@@ -140,6 +142,17 @@ final class Pods {
         : Trouble.NONE;
   }
 
+  /// Since when it is ready, or not.
+  static Instant readinessSince(Pod pod) {
+    return Stream.ofNullable(pod.getStatus())
+        .flatMap(status -> status.getConditions().stream())
+        .filter(condition -> "Ready".equals(condition.getType()))
+        .findFirst()
+        .map(PodCondition::getLastTransitionTime)
+        .map(Instant::parse)
+        .orElseGet(() -> created(pod));
+  }
+
   static Instant created(Pod pod) {
     String created = pod.getMetadata().getCreationTimestamp();
     return created == null ? Instant.EPOCH : Instant.parse(created);
@@ -181,13 +194,36 @@ final class Pods {
   private static Optional<ContainerStatus> container(Pod pod) {
     return pod.getStatus() == null || pod.getStatus().getContainerStatuses() == null
         ? Optional.empty()
-        : pod.getStatus().getContainerStatuses().stream().findFirst();
+        : pod.getStatus().getContainerStatuses().stream().filter(Pods::isStore).findFirst();
   }
 
-  /// The version a Pod runs: the tag of its image.
-  static String version(Pod pod) {
-    String image = pod.getSpec().getContainers().getFirst().getImage();
-    int colon = image.lastIndexOf(':');
-    return colon > image.lastIndexOf('/') ? image.substring(colon + 1) : image;
+  private static boolean isStore(ContainerStatus container) {
+    return PodTemplate.CONTAINER.equals(container.getName());
+  }
+
+  /// The sidecar or init container that keeps the Pod from being ready; empty if none does.
+  ///
+  /// @param late whether one counts that Kubernetes has no complaint about
+  static String otherContainer(Pod pod, boolean late) {
+    if (pod.getStatus() == null
+        || isReady(pod)
+        || pod.getMetadata().getDeletionTimestamp() != null) {
+      return "";
+    }
+    var others = new ArrayList<ContainerStatus>(pod.getStatus().getInitContainerStatuses());
+    others.removeIf(init -> init.getState() != null && init.getState().getTerminated() != null);
+    others.addAll(pod.getStatus().getContainerStatuses());
+    for (ContainerStatus other : others) {
+      String why =
+          Optional.ofNullable(other.getState())
+              .map(ContainerState::getWaiting)
+              .map(ContainerStateWaiting::getMessage)
+              .orElse("");
+      if (!isStore(other) && !Boolean.TRUE.equals(other.getReady()) && (late || !why.isEmpty())) {
+        return "container %s is not ready%s"
+            .formatted(other.getName(), why.isEmpty() ? "" : ": " + why);
+      }
+    }
+    return "";
   }
 }

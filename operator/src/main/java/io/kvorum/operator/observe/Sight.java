@@ -2,6 +2,7 @@ package io.kvorum.operator.observe;
 
 import io.kvorum.operator.plan.Observed;
 import io.kvorum.operator.store.Endpoint;
+import io.kvorum.operator.tls.Encryption;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -9,7 +10,10 @@ import java.util.Map;
 /// One look at a cluster: what the planner decides on, what only the status shows, and where
 /// members answer.
 public record Sight(
-    Observed observed, Map<String, Details> details, Map<String, Endpoint> endpoints) {
+    Observed observed,
+    Map<String, Details> details,
+    Map<String, Endpoint> endpoints,
+    Encryption encryption) {
 
   /// What the status shows of a member besides. `trouble` is why its Pod does not run, in
   /// Kubernetes' words; `since` is when the Pod was made.

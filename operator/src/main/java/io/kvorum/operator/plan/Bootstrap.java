@@ -53,6 +53,8 @@ final class Bootstrap {
       return startAgain(s, seed);
     }
     return switch (seed.pod()) {
+      case PodState.Absent() when !s.observed().refused().pod().isEmpty() ->
+          new Step.Wait(s.observed().refused().pod());
       case PodState.Absent() ->
           Repairs.createPod(
               s, seed, Step.StartsAs.TOLD_BY_CONFIG_MAP, "the cluster is formed with it");

@@ -13,6 +13,11 @@ public record Member(
     Reading<VolumeState> volume,
     Health health) {
 
+  /// The zone that its Pod runs in; empty if that is unknown.
+  public String zone() {
+    return pod instanceof PodState.Present there ? there.zone() : "";
+  }
+
   public boolean answers() {
     return health instanceof Health.Up;
   }

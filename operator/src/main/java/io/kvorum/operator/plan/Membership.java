@@ -30,13 +30,16 @@ final class Membership {
     return Optional.of(remove(s, victim, reason));
   }
 
-  /// One that has to leave and can; then one that is not well before one that is, any before the
-  /// leader, the newest before older ones; one whose removal is under way before all of its kind.
+  /// One that has to leave and can; then one that is not well before one that is, one of the
+  /// fullest zone before others, any before the leader, the newest before older ones; one whose
+  /// removal is under way before all of its kind.
   private static Seat victim(Situation s, List<Seat> own) {
     return own.stream()
         .min(
             Comparator.comparing((Seat seat) -> !(isLeaving(s, seat) && s.mayLose(seat)))
                 .thenComparing(Seat::well)
+                .thenComparingLong(
+                    seat -> -own.stream().filter(other -> other.zone().equals(seat.zone())).count())
                 .thenComparing(s::leads)
                 .thenComparing(seat -> !s.operationIs(Kind.REMOVE_MEMBER, seat.name()))
                 .thenComparing(Comparator.comparingInt(Situation::serial).reversed()))

@@ -11,7 +11,7 @@ public sealed interface PodState {
 
   /// There is a Pod. `exitCode` is that of the container's latest end, `restarts` how often it was
   /// started again without ever becoming ready since, `initialPeerUrls` those of the members it is
-  /// told of by `--initial-cluster`.
+  /// told of by `--initial-cluster`. `zone` is that of its node, or empty.
   record Present(
       String uid,
       boolean terminating,
@@ -23,7 +23,8 @@ public sealed interface PodState {
       Trouble trouble,
       int restarts,
       OptionalInt exitCode,
-      Set<String> initialPeerUrls)
+      Set<String> initialPeerUrls,
+      String zone)
       implements PodState {}
 
   /// The Pod's phase.

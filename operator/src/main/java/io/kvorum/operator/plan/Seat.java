@@ -10,6 +10,15 @@ record Seat(Listed listed, @Nullable Member member) {
     return member == null ? listed.health() : member.health();
   }
 
+  String zone() {
+    return member == null ? "" : member.zone();
+  }
+
+  /// Whether the Service leads clients to it. A sidecar can keep a member that is well from that.
+  boolean ready() {
+    return member != null && member.pod() instanceof PodState.Present pod && pod.ready();
+  }
+
   String name() {
     if (member != null) {
       return member.name();

@@ -56,8 +56,10 @@ final class Updates {
         && s.renewable(seat.member(), pod);
   }
 
+  /// No URL goes back from https: a member without the files could not dial the others.
   private static boolean otherScheme(Situation s, Seat seat) {
-    return Scheme.of(seat.listed().peerUrl()) != s.desired().peerScheme();
+    return Scheme.of(seat.listed().peerUrl()) == Scheme.HTTP
+        && s.desired().peerScheme() == Scheme.HTTPS;
   }
 
   /// A renewal that is half done is completed first; the leader is last.
@@ -65,6 +67,7 @@ final class Updates {
     return behind.stream()
         .min(
             Comparator.comparing(Seat::well)
+                .thenComparing(Seat::ready)
                 .thenComparing(seat -> !s.operationIs(Kind.UPDATE_MEMBER, seat.name()))
                 .thenComparing(s::leads)
                 .thenComparing(Comparator.comparingInt(Situation::serial).reversed()))
@@ -75,6 +78,10 @@ final class Updates {
     String reason = outdated(s, seat) ? "its template has changed" : "its peer URL changes scheme";
     if (s.voters().size() > 2 && !restable(s, seat)) {
       return new Step.Wait("without " + seat.name() + " no quorum of the voters would be well");
+    }
+    Optional<Seat> unready = s.ownVoters().stream().filter(other -> !other.ready()).findFirst();
+    if (seat.ready() && unready.isPresent()) {
+      return new Step.Wait("the Pod of " + unready.get().name() + " is not ready");
     }
     boolean canHandOver = s.leads(seat) && s.voters().size() > 1;
     Step step = canHandOver ? Membership.moveLeader(s, seat, reason) : change(s, seat, reason);

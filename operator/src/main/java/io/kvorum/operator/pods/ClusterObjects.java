@@ -17,6 +17,7 @@ import io.fabric8.kubernetes.api.model.ServicePortBuilder;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetBuilder;
 import io.kvorum.crds.Api;
+import io.kvorum.crds.ServiceSpec;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreMemberSpec;
 import io.kvorum.operator.plan.Naming;
@@ -24,6 +25,7 @@ import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.Step;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /// The objects around the members' Pods.
@@ -43,7 +45,8 @@ public final class ClusterObjects {
         .build();
   }
 
-  private static ObjectMetaBuilder metadata(Settings settings, String name) {
+  /// Of an object that belongs to the cluster.
+  public static ObjectMetaBuilder metadata(Settings settings, String name) {
     return new ObjectMetaBuilder()
         .withName(name)
         .withNamespace(settings.naming().namespace())
@@ -66,13 +69,24 @@ public final class ClusterObjects {
 
   /// Clients reach the voters that are ready by it.
   public static Service clientService(Settings settings) {
+    ServiceSpec asked = settings.service();
+    String type = Objects.requireNonNullElse(asked.type(), "ClusterIP");
+    // The peer port never leaves the Kubernetes.
+    List<ServicePort> ports =
+        type.equals("ClusterIP") ? ports(settings) : List.of(ports(settings).getFirst());
     return new ServiceBuilder()
-        .withMetadata(metadata(settings, settings.naming().clientService()).build())
+        .withMetadata(
+            metadata(settings, settings.naming().clientService())
+                .addToAnnotations(asked.annotations())
+                .build())
         .withNewSpec()
-        .withType("ClusterIP")
+        .withType(type)
+        .withLoadBalancerSourceRanges(asked.loadBalancerSourceRanges())
+        .withIpFamilyPolicy(asked.ipFamilyPolicy())
+        .withIpFamilies(asked.ipFamilies())
         .addToSelector(Labels.CLUSTER, settings.naming().cluster())
         .addToSelector(Labels.ROLE, PodState.Role.VOTER.text())
-        .withPorts(ports(settings))
+        .withPorts(ports)
         .endSpec()
         .build();
   }
@@ -80,8 +94,12 @@ public final class ClusterObjects {
   /// Named as etcd's DNS discovery wants them: SRV records derive from these names.
   private static List<ServicePort> ports(Settings settings) {
     return List.of(
-        port(settings.clientTls() == null ? "etcd-client" : "etcd-client-ssl", Naming.CLIENT_PORT),
-        port(settings.peerTls() == null ? "etcd-server" : "etcd-server-ssl", Naming.PEER_PORT));
+        port(
+            settings.tls(Plane.CLIENT) == null ? "etcd-client" : "etcd-client-ssl",
+            Naming.CLIENT_PORT),
+        port(
+            settings.tls(Plane.PEER) == null ? "etcd-server" : "etcd-server-ssl",
+            Naming.PEER_PORT));
   }
 
   private static ServicePort port(String name, int port) {
@@ -130,6 +148,8 @@ public final class ClusterObjects {
         .withMetadata(
             metadata(settings, member)
                 .addToLabels(Labels.MEMBER, member)
+                .addToLabels(
+                    settings.tlsDefaults() ? Map.of(Labels.TLS_DEFAULTS, "true") : Map.of())
                 .removeFromLabels(Labels.INSTANCE)
                 .withOwnerReferences(ownersOfVolumes(settings))
                 .build())
@@ -167,6 +187,7 @@ public final class ClusterObjects {
         volume.getMetadata().getOwnerReferences().stream()
             .anyMatch(owner -> settings.uid().equals(owner.getUid()));
     return owned != settings.keepsVolumesOfDeletedCluster()
+        && (Labels.hasTlsDefaults(volume) || !settings.tlsDefaults())
         && !volume.getMetadata().getLabels().containsKey(Labels.INSTANCE);
   }
 

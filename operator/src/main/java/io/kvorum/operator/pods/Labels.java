@@ -15,6 +15,7 @@ public final class Labels {
   public static final String ROLE = "kvorum.io/role";
   public static final String TEMPLATE = "kvorum.io/template-hash";
   public static final String SPEC = "kvorum.io/spec-hash";
+  static final String TRUST = "kvorum.io/trust-hash";
   public static final String CLIENT_SCHEME = "kvorum.io/client-scheme";
   public static final String RESERVED_PREFIX = "kvorum.io/";
 
@@ -24,7 +25,14 @@ public final class Labels {
   /// Deployment tools delete what bears their own value of it and stands in no manifest of theirs.
   public static final String INSTANCE = "app.kubernetes.io/instance";
 
+  /// On the volumes of a cluster for which the defaults of `spec.tls` hold.
+  public static final String TLS_DEFAULTS = "kvorum.io/tls-defaults";
+
   private Labels() {}
+
+  static boolean hasTlsDefaults(HasMetadata volume) {
+    return volume.getMetadata().getLabels().containsKey(TLS_DEFAULTS);
+  }
 
   /// Whether an object with these labels belongs to the cluster, and not to an earlier one of its
   /// name.

@@ -1,5 +1,6 @@
 package io.kvorum.operator.pods;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.Affinity;
 import io.fabric8.kubernetes.api.model.AffinityBuilder;
 import io.fabric8.kubernetes.api.model.Container;
@@ -15,6 +16,8 @@ import io.fabric8.kubernetes.api.model.PodSecurityContext;
 import io.fabric8.kubernetes.api.model.PodSecurityContextBuilder;
 import io.fabric8.kubernetes.api.model.Probe;
 import io.fabric8.kubernetes.api.model.ProbeBuilder;
+import io.fabric8.kubernetes.api.model.TopologySpreadConstraint;
+import io.fabric8.kubernetes.api.model.TopologySpreadConstraintBuilder;
 import io.fabric8.kubernetes.api.model.Volume;
 import io.fabric8.kubernetes.api.model.VolumeBuilder;
 import io.fabric8.kubernetes.api.model.VolumeMount;
@@ -22,6 +25,7 @@ import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
 import io.kvorum.crds.PodTemplateSpec;
 import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.crds.TlsPlaneSpec;
+import io.kvorum.crds.TlsSpec;
 import io.kvorum.operator.plan.Naming;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.Scheme;
@@ -30,6 +34,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 /// client plane the kubelet could not show a certificate, so the probes go to a port of their own.
 public final class PodTemplate {
 
-  static final String CONTAINER = "store";
+  public static final String CONTAINER = "store";
   static final String DATA_MOUNT = "/var/lib/kvorum";
   static final String DATA_DIR = DATA_MOUNT + "/data";
   static final String TLS_MOUNT = "/etc/kvorum/tls/";
@@ -55,6 +60,13 @@ public final class PodTemplate {
   private static final String LISTEN_TO_PEERS = "--listen-peer-urls=";
   private static final String CLIENT_TLS = "client-tls";
   private static final String PEER_TLS = "peer-tls";
+
+  /// The volumes that are the operator's.
+  static final Set<String> VOLUMES = Set.of("data", PEER_TLS, CLIENT_TLS);
+
+  /// The label of a node that names its zone.
+  public static final String ZONE = "topology.kubernetes.io/zone";
+
   private static final long USER = 65532;
   private static final long DEFAULT_GRACE_SECONDS = 30;
 
@@ -73,8 +85,25 @@ public final class PodTemplate {
   public static Pod pod(Settings settings, Step.CreatePod step) {
     var template = new PodTemplate(settings, step.peerScheme());
     Pod pod = template.build(step, hash(settings, step.peerScheme()));
-    pod.getMetadata().getAnnotations().put(Labels.SPEC, wish(settings, step.peerScheme()));
+    pod.getMetadata()
+        .getAnnotations()
+        .put(Labels.SPEC, wish(settings, step.peerScheme(), tlsOfPods(settings)));
+    if (settings.upstreamEtcd()) {
+      pod.getMetadata().getAnnotations().put(Labels.TRUST, settings.trustAtStart());
+    }
     return pod;
+  }
+
+  /// Why `spec.podTemplate.spec` can't be used; empty if it can. A Pod that is needed meanwhile is
+  /// made without it.
+  public static String fault(Settings settings) {
+    JsonNode patch = settings.podTemplate().spec();
+    return patch == null
+        ? ""
+        : PodPatch.of(
+                new PodTemplate(settings, Scheme.HTTPS).own(nobody(Scheme.HTTPS), "").getSpec(),
+                patch)
+            .fault();
   }
 
   /// The template a Pod counts as. It is the present one while what the spec says of Pods is the
@@ -83,16 +112,36 @@ public final class PodTemplate {
   public static String identity(Settings settings, Pod pod) {
     Map<String, String> annotations =
         Objects.requireNonNullElse(pod.getMetadata().getAnnotations(), Map.<String, String>of());
+    String trust = settings.trustAtStart();
+    if (!trust.isEmpty() && !trust.equals(annotations.getOrDefault(Labels.TRUST, trust))) {
+      return "other authorities";
+    }
+    String wished = annotations.get(Labels.SPEC);
     for (Scheme scheme : Scheme.values()) {
-      if (wish(settings, scheme).equals(annotations.get(Labels.SPEC))) {
+      // Operators from before the bundles took spec.tls as it is written.
+      if (wish(settings, scheme, tlsOfPods(settings)).equals(wished)
+          || (!settings.tlsDefaults()
+              && wish(settings, scheme, settings.spec().tls()).equals(wished))) {
         return settings.desired().templates().of(scheme);
       }
     }
     return annotations.getOrDefault(Labels.TEMPLATE, "");
   }
 
+  /// What a Pod has of `spec.tls`: its bundles hide where certificates come from.
+  private static TlsSpec tlsOfPods(Settings settings) {
+    return new TlsSpec(tlsOfPods(settings, Plane.PEER), tlsOfPods(settings, Plane.CLIENT));
+  }
+
+  private static @Nullable TlsPlaneSpec tlsOfPods(Settings settings, Plane plane) {
+    return settings.tls(plane) == null
+        ? null
+        : new TlsPlaneSpec(
+            null, null, settings.asksForCertificates(plane) ? "Required" : "None", null);
+  }
+
   /// What identifies the part of the spec that shapes Pods.
-  private static String wish(Settings settings, Scheme peerScheme) {
+  private static String wish(Settings settings, Scheme peerScheme, @Nullable TlsSpec tls) {
     StoreClusterSpec spec = settings.spec();
     return Content.hash(
         List.of(
@@ -106,20 +155,29 @@ public final class PodTemplate {
                 spec.resources(),
                 spec.config(),
                 spec.podTemplate(),
-                spec.tls(),
+                tls,
+                null,
                 null,
                 null)));
   }
 
   /// What identifies the Pod of any member of the cluster, apart from who it is and whom it knows.
   static String hash(Settings settings, Scheme peerScheme) {
-    var nobody =
-        new Step.CreatePod(
-            "member", Step.StartsAs.EXISTING, List.of(), peerScheme, PodState.Role.VOTER, "");
-    return Content.hash(new PodTemplate(settings, peerScheme).build(nobody, ""));
+    return Content.hash(new PodTemplate(settings, peerScheme).build(nobody(peerScheme), ""));
+  }
+
+  private static Step.CreatePod nobody(Scheme peerScheme) {
+    return new Step.CreatePod(
+        "member", Step.StartsAs.EXISTING, List.of(), peerScheme, PodState.Role.VOTER, "");
   }
 
   private Pod build(Step.CreatePod step, String hash) {
+    Pod pod = own(step, hash);
+    pod.setSpec(PodPatch.of(pod.getSpec(), settings.podTemplate().spec()).spec());
+    return pod;
+  }
+
+  private Pod own(Step.CreatePod step, String hash) {
     PodTemplateSpec extra = settings.podTemplate();
     return new PodBuilder()
         .withMetadata(metadata(step, hash))
@@ -140,7 +198,7 @@ public final class PodTemplate {
         .withNodeSelector(extra.nodeSelector())
         .withTolerations(Objects.requireNonNullElse(extra.tolerations(), List.of()))
         .withTopologySpreadConstraints(
-            Objects.requireNonNullElse(extra.topologySpreadConstraints(), List.of()))
+            Objects.requireNonNullElseGet(extra.topologySpreadConstraints(), this::overZones))
         .withPriorityClassName(extra.priorityClassName())
         .endSpec()
         .build();
@@ -174,7 +232,7 @@ public final class PodTemplate {
   }
 
   private Scheme clientScheme() {
-    return Settings.scheme(settings.clientTls());
+    return Settings.scheme(settings.tls(Plane.CLIENT));
   }
 
   private Container container(Step.CreatePod step) {
@@ -186,6 +244,7 @@ public final class PodTemplate {
         .withCommand(Objects.requireNonNullElse(settings.imageSpec().command(), List.of()))
         .withArgs(flags(step))
         .withEnv(env(step))
+        .addAllToEnv(peerCheck())
         .addNewPort()
         .withName("etcd-client")
         .withContainerPort(Naming.CLIENT_PORT)
@@ -193,6 +252,10 @@ public final class PodTemplate {
         .addNewPort()
         .withName("etcd-server")
         .withContainerPort(Naming.PEER_PORT)
+        .endPort()
+        .addNewPort()
+        .withName("metrics")
+        .withContainerPort(METRICS_PORT)
         .endPort()
         .withResources(settings.spec().resources())
         .withVolumeMounts(mounts())
@@ -228,6 +291,7 @@ public final class PodTemplate {
       flags.add("--initial-cluster-state=existing");
     }
     flags.add("--pre-vote=true");
+    flags.add("--listen-metrics-urls=http://0.0.0.0:" + METRICS_PORT);
     flags.addAll(tlsFlags());
     flags.addAll(settings.configFlags());
     return flags;
@@ -239,25 +303,28 @@ public final class PodTemplate {
     return settings.naming().cluster() + "-" + uid.substring(0, Math.min(8, uid.length()));
   }
 
+  /// A member that is dialled by TLS needs them, whatever the spec says by now.
+  private boolean hasFiles(Plane plane) {
+    return settings.tls(plane) != null || (plane == Plane.PEER && peerScheme == Scheme.HTTPS);
+  }
+
   private List<String> tlsFlags() {
     var flags = new ArrayList<String>();
-    if (settings.peerTls() != null) {
+    if (hasFiles(Plane.PEER)) {
       String at = TLS_MOUNT + "peer/";
       flags.add("--peer-cert-file=" + at + "tls.crt");
       flags.add("--peer-key-file=" + at + "tls.key");
       flags.add("--peer-trusted-ca-file=" + at + "ca.crt");
       flags.add("--peer-client-cert-auth=true");
     }
-    TlsPlaneSpec client = settings.clientTls();
-    if (client != null) {
+    if (hasFiles(Plane.CLIENT)) {
       String at = TLS_MOUNT + "client/";
       flags.add("--cert-file=" + at + "tls.crt");
       flags.add("--key-file=" + at + "tls.key");
-      if (!"None".equals(client.clientAuth())) {
+      if (settings.asksForCertificates(Plane.CLIENT)) {
         flags.add("--trusted-ca-file=" + at + "ca.crt");
         flags.add("--client-cert-auth=true");
       }
-      flags.add("--listen-metrics-urls=http://0.0.0.0:" + METRICS_PORT);
     }
     return flags;
   }
@@ -278,6 +345,19 @@ public final class PodTemplate {
             .endConfigMapKeyRef()
             .endValueFrom()
             .build());
+  }
+
+  /// Upstream etcd looks a peer's address up in DNS, which knows a new Pod only after a while. The
+  /// operator's authority signs for members alone, so that proves nothing more. A version ignores a
+  /// variable that it lacks.
+  private List<EnvVar> peerCheck() {
+    TlsPlaneSpec peer = settings.tls(Plane.PEER);
+    if (!settings.upstreamEtcd() || peer == null || !"Operator".equals(peer.source())) {
+      return List.of();
+    }
+    String prefix =
+        settings.version().matches("v?3\\.[45](\\D.*)?") ? "ETCD_EXPERIMENTAL_" : "ETCD_";
+    return List.of(new EnvVar(prefix + "PEER_SKIP_CLIENT_SAN_VERIFICATION", "true", null));
   }
 
   private Probe startup() {
@@ -309,7 +389,7 @@ public final class PodTemplate {
   }
 
   private ProbeBuilder http(String path) {
-    int port = settings.clientTls() == null ? Naming.CLIENT_PORT : METRICS_PORT;
+    int port = settings.tls(Plane.CLIENT) == null ? Naming.CLIENT_PORT : METRICS_PORT;
     return new ProbeBuilder()
         .withNewHttpGet()
         .withPath(path)
@@ -328,31 +408,21 @@ public final class PodTemplate {
             .endPersistentVolumeClaim()
             .build());
     volumes.add(new VolumeBuilder().withName("tmp").withNewEmptyDir().endEmptyDir().build());
-    addSecret(volumes, PEER_TLS, settings.peerTls());
-    addSecret(volumes, CLIENT_TLS, settings.clientTls());
+    addSecret(volumes, PEER_TLS, Plane.PEER);
+    addSecret(volumes, CLIENT_TLS, Plane.CLIENT);
     return volumes;
   }
 
-  private static void addSecret(List<Volume> volumes, String name, @Nullable TlsPlaneSpec plane) {
-    if (plane != null && plane.secretRef() != null) {
+  private void addSecret(List<Volume> volumes, String name, Plane plane) {
+    if (hasFiles(plane)) {
       volumes.add(
           new VolumeBuilder()
               .withName(name)
               .withNewSecret()
-              .withSecretName(plane.secretRef().name())
+              .withSecretName(plane.bundle(settings.naming()))
               .endSecret()
               .build());
     }
-  }
-
-  /// The Secret with the certificate that a member's Pod shows its clients.
-  public static String clientSecret(Pod pod) {
-    return secret(pod, CLIENT_TLS);
-  }
-
-  /// The Secret with the certificate that a member's Pod shows other members.
-  public static String peerSecret(Pod pod) {
-    return secret(pod, PEER_TLS);
   }
 
   /// Whether other members have to dial it by TLS.
@@ -362,7 +432,9 @@ public final class PodTemplate {
         .anyMatch(argument -> argument.startsWith(LISTEN_TO_PEERS + Scheme.HTTPS.text()));
   }
 
-  private static String secret(Pod pod, String name) {
+  /// The Secret that a Pod has mounted for a plane; empty if it has none.
+  public static String secret(Pod pod, Plane plane) {
+    String name = plane == Plane.PEER ? PEER_TLS : CLIENT_TLS;
     return pod.getSpec().getVolumes().stream()
         .filter(volume -> volume.getName().equals(name) && volume.getSecret() != null)
         .map(volume -> volume.getSecret().getSecretName())
@@ -374,10 +446,10 @@ public final class PodTemplate {
     var mounts = new ArrayList<VolumeMount>();
     mounts.add(mount("data", DATA_MOUNT, false));
     mounts.add(mount("tmp", "/tmp", false));
-    if (settings.peerTls() != null) {
+    if (hasFiles(Plane.PEER)) {
       mounts.add(mount(PEER_TLS, TLS_MOUNT + "peer", true));
     }
-    if (settings.clientTls() != null) {
+    if (hasFiles(Plane.CLIENT)) {
       mounts.add(mount(CLIENT_TLS, TLS_MOUNT + "client", true));
     }
     return mounts;
@@ -412,6 +484,19 @@ public final class PodTemplate {
         .stream()
         .map(LocalObjectReference::new)
         .toList();
+  }
+
+  /// Where possible: a member in a crowded zone is better than none.
+  private List<TopologySpreadConstraint> overZones() {
+    return List.of(
+        new TopologySpreadConstraintBuilder()
+            .withTopologyKey(ZONE)
+            .withMaxSkew(1)
+            .withWhenUnsatisfiable("ScheduleAnyway")
+            .withNewLabelSelector()
+            .addToMatchLabels(Labels.CLUSTER, settings.naming().cluster())
+            .endLabelSelector()
+            .build());
   }
 
   /// Apart by node where possible: two members on one node fail as one.

@@ -1,5 +1,6 @@
 package io.kvorum.operator.pods;
 
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.kvorum.crds.AutoCompactionSpec;
 import io.kvorum.crds.ConfigSpec;
@@ -8,9 +9,11 @@ import io.kvorum.crds.ImageSpec;
 import io.kvorum.crds.MaintenanceWindowSpec;
 import io.kvorum.crds.PodTemplateSpec;
 import io.kvorum.crds.RetentionSpec;
+import io.kvorum.crds.ServiceSpec;
 import io.kvorum.crds.StorageSpec;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterSpec;
+import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.TlsPlaneSpec;
 import io.kvorum.crds.TlsSpec;
 import io.kvorum.operator.plan.Desired;
@@ -42,25 +45,85 @@ public final class Settings {
   private static final Duration DEFAULT_REPLACE_AFTER = Duration.ofMinutes(2);
   private static final Duration DEFAULT_BETWEEN_REPLACEMENTS = Duration.ofMinutes(10);
 
+  private static final TlsPlaneSpec BY_OPERATOR = new TlsPlaneSpec("Operator", null, null, null);
+
   private final Naming naming;
   private final String uid;
   private final StoreClusterSpec spec;
+  private final boolean tlsDefaults;
+  private final String trust;
 
   /// Made once, when first asked for: it takes two Pods to build and hash.
   private @Nullable Desired desired;
 
   public Settings(Naming naming, String uid, StoreClusterSpec spec) {
+    this(naming, uid, spec, true, "");
+  }
+
+  private Settings(
+      Naming naming, String uid, StoreClusterSpec spec, boolean tlsDefaults, String trust) {
+    this.tlsDefaults = tlsDefaults;
+    this.trust = trust;
     this.naming = naming;
     this.uid = uid;
     this.spec = spec;
   }
 
   public static Settings of(StoreCluster cluster) {
+    return of(cluster, List.of());
+  }
+
+  /// The settings of a cluster whose name stands on these volumes.
+  public static Settings of(StoreCluster cluster, List<PersistentVolumeClaim> volumes) {
     var metadata = cluster.getMetadata();
     return new Settings(
         new Naming(metadata.getName(), metadata.getNamespace()),
         Objects.requireNonNullElse(metadata.getUid(), ""),
-        cluster.getSpec());
+        cluster.getSpec(),
+        hasTlsDefaults(cluster, volumes),
+        "");
+  }
+
+  /// A cluster that has not answered yet may be taking over the data of an earlier one, whose
+  /// members dial each other as they did. The volumes know how.
+  private static boolean hasTlsDefaults(StoreCluster cluster, List<PersistentVolumeClaim> volumes) {
+    StoreClusterStatus status = cluster.getStatus();
+    StorageSpec storage = cluster.getSpec().storage();
+    boolean unheard = status == null || status.clusterID() == null;
+    boolean takesOver = unheard && (storage == null || !"Ignore".equals(storage.existingVolumes()));
+    List<PersistentVolumeClaim> own =
+        volumes.stream()
+            .filter(volume ->
+                takesOver || Labels.clusterOf(volume).equals(cluster.getMetadata().getUid()))
+            .toList();
+    if (own.stream().anyMatch(Labels::hasTlsDefaults)) {
+      return true;
+    }
+    return (status == null || unheard)
+        ? own.isEmpty()
+        : Boolean.TRUE.equals(status.tlsDefaults()) || isEdited(cluster, status);
+  }
+
+  /// A deletion raises the generation, too.
+  private static boolean isEdited(StoreCluster cluster, StoreClusterStatus status) {
+    return !cluster.isMarkedForDeletion()
+        && !Objects.equals(status.observedGeneration(), cluster.getMetadata().getGeneration());
+  }
+
+  /// The same, with what identifies the authorities that members are given now.
+  public Settings trusting(String authorities) {
+    return new Settings(naming, uid, spec, tlsDefaults, authorities);
+  }
+
+  /// Upstream etcd reads its authorities at its start only, so they are a part of its Pod. Empty
+  /// for other images, and while they are unknown.
+  String trustAtStart() {
+    return upstreamEtcd() && !trust.isEmpty() ? Content.hash(trust) : "";
+  }
+
+  /// False for a cluster from before encryption was the default, until its spec is edited.
+  public boolean tlsDefaults() {
+    return tlsDefaults;
   }
 
   public Naming naming() {
@@ -88,7 +151,7 @@ public final class Settings {
         naming,
         replicas(),
         Boolean.TRUE.equals(spec.paused()),
-        scheme(peerTls()),
+        scheme(tls(Plane.PEER)),
         new Desired.Templates(
             PodTemplate.hash(this, Scheme.HTTP), PodTemplate.hash(this, Scheme.HTTPS)),
         bytes(size()),
@@ -129,9 +192,10 @@ public final class Settings {
         spec.image(), new ImageSpec(null, null, null, null, null, null));
   }
 
-  PodTemplateSpec podTemplate() {
+  public PodTemplateSpec podTemplate() {
     return Objects.requireNonNullElse(
-        spec.podTemplate(), new PodTemplateSpec(null, null, null, null, null, null, null, null));
+        spec.podTemplate(),
+        new PodTemplateSpec(null, null, null, null, null, null, null, null, null));
   }
 
   /// The keys of `spec.podTemplate.metadata` that are the operator's own; they are left out.
@@ -211,14 +275,26 @@ public final class Settings {
     return "Retain".equals(policy);
   }
 
-  public @Nullable TlsPlaneSpec peerTls() {
+  /// Null if the plane is plaintext.
+  public @Nullable TlsPlaneSpec tls(Plane plane) {
     TlsSpec tls = spec.tls();
-    return tls == null ? null : tls.peer();
+    TlsPlaneSpec given = tls == null ? null : plane == Plane.PEER ? tls.peer() : tls.client();
+    if (given != null) {
+      return "None".equals(given.source()) ? null : given;
+    }
+    boolean byDefault = plane == Plane.PEER || (tls != null && tls.peer() == null);
+    return tlsDefaults && byDefault ? BY_OPERATOR : null;
   }
 
-  public @Nullable TlsPlaneSpec clientTls() {
-    TlsSpec tls = spec.tls();
-    return tls == null ? null : tls.client();
+  /// Whether who connects on the plane must show a certificate.
+  public boolean asksForCertificates(Plane plane) {
+    TlsPlaneSpec tls = tls(plane);
+    return tls != null && (plane == Plane.PEER || !"None".equals(tls.clientAuth()));
+  }
+
+  ServiceSpec service() {
+    return Objects.requireNonNullElse(
+        spec.service(), new ServiceSpec(null, null, null, null, null));
   }
 
   public static Scheme scheme(@Nullable TlsPlaneSpec plane) {

@@ -23,13 +23,18 @@ import io.kvorum.operator.plan.Window;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.pods.Settings;
+import io.kvorum.operator.tls.Encryption;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -49,7 +54,7 @@ public final class Report {
 
   /// Troubles that no waiting mends.
   private static final Set<String> STALLING =
-      Set.of("Unschedulable", "ImagePull", "Configuration", "OutOfMemory");
+      Set.of("Unschedulable", "ImagePull", "Configuration", "OutOfMemory", "Sidecar");
 
   /// What is wrong, in one word and in a sentence that names the object to mend.
   private record Trouble(String reason, String message) {}
@@ -118,7 +123,27 @@ public final class Report {
         latches.lastOperationId(),
         StatusText.text(latches.lastReplacement()),
         alarms(),
-        conditions(generation));
+        conditions(generation),
+        verdict(),
+        quorumWell() ? Integer.valueOf(wellVoters() - (voters() / 2 + 1)) : null,
+        settings.tlsDefaults());
+  }
+
+  /// The one word that somebody needs who looks at many clusters.
+  private String verdict() {
+    if (isAsleep()) {
+      return "Hibernated";
+    }
+    if (!quorumWell() && wasWhole() && settings.replicas() > 0) {
+      return isOutOfReach() ? "Unknown" : "Down";
+    }
+    if (stall().isPresent()) {
+      return "Stalled";
+    }
+    if (troubles().findAny().isPresent() || !alarms().isEmpty()) {
+      return "Degraded";
+    }
+    return notReady().isEmpty() ? "Healthy" : "Working";
   }
 
   /// What is done for the operation. Book-keeping is none of the reader's business.
@@ -188,6 +213,7 @@ public final class Report {
   private @Nullable String lowestVersion() {
     var versions = new TreeSet<String>(Comparator.comparing(Report::ordered));
     sight.details().values().forEach(details -> versions.add(details.version()));
+    versions.remove("");
     return versions.isEmpty() ? null : versions.first();
   }
 
@@ -288,7 +314,9 @@ public final class Report {
             clusterId(),
             alarmsClear(),
             reaches(),
-            specAccepted());
+            specAccepted(),
+            certificatesReady(),
+            survivesZoneLoss());
     conditions.forEach(condition -> condition.setObservedGeneration(generation));
     conditions.forEach(this::keepTransitionTime);
     return conditions;
@@ -322,7 +350,13 @@ public final class Report {
     if (!whole || latches.operation() != null) {
       return Optional.of(new Trouble("Changing", whatIsWrong().orElse(doing)));
     }
-    return Optional.empty();
+    if (!sight.encryption().waiting().isEmpty()) {
+      return Optional.of(new Trouble("NewCertificates", sight.encryption().waiting()));
+    }
+    return observed.members().stream()
+        .filter(member -> isWellVoter(member) && !isReady(member))
+        .findFirst()
+        .map(member -> new Trouble("PodNotReady", "Pod %s is not ready".formatted(member.name())));
   }
 
   private Optional<String> whatIsWrong() {
@@ -334,7 +368,10 @@ public final class Report {
     boolean atRest = notReady().isEmpty() || settings.desired().paused() || isAsleep();
     return atRest || stall().isPresent()
         ? isNot("Reconciling", atRest ? "AtRest" : "Stalled", "nothing is under way")
-        : is("Reconciling", "Working", doing);
+        : is(
+            "Reconciling",
+            "Working",
+            step instanceof Step.Done ? notReady().orElseThrow().message() : doing);
   }
 
   private boolean isAsleep() {
@@ -356,8 +393,11 @@ public final class Report {
 
   /// What Kubernetes does not take.
   private Optional<Trouble> refusal() {
+    if (!sight.encryption().fault().isEmpty()) {
+      return Optional.of(new Trouble("Certificates", sight.encryption().fault()));
+    }
     String pod = observed.refused().pod();
-    if (!pod.isEmpty()) {
+    if (!pod.isEmpty() && sight.encryption().usable()) {
       return Optional.of(
           new Trouble(
               "PodRefused",
@@ -396,6 +436,41 @@ public final class Report {
             "TooFewVoters",
             "%d of %d voters are well".formatted(wellVoters(), voters()))
         : isNot("QuorumHealthy", "NoAnswer", whyUnknown());
+  }
+
+  private Condition certificatesReady() {
+    Encryption tls = sight.encryption();
+    if (!tls.fault().isEmpty()) {
+      return isNot("CertificatesReady", "Unusable", tls.fault());
+    }
+    if (!tls.waiting().isEmpty()) {
+      return isNot("CertificatesReady", "Changing", tls.waiting());
+    }
+    return tls.expires().equals(Instant.MAX)
+        ? is("CertificatesReady", "NoneInUse", "members have no certificates")
+        : is("CertificatesReady", "Valid", "the first of them expires at " + tls.expires());
+  }
+
+  private Condition survivesZoneLoss() {
+    var zones = new TreeMap<String, Integer>();
+    observed.members().stream()
+        .filter(this::isWellVoter)
+        .forEach(member -> zones.merge(member.zone(), 1, Integer::sum));
+    if (!quorumWell() || zones.isEmpty() || zones.containsKey("")) {
+      return condition(
+          "SurvivesZoneLoss",
+          "Unknown",
+          "ZonesUnknown",
+          "not every voter runs on a node with the label " + PodTemplate.ZONE);
+    }
+    var fullest = Collections.max(zones.entrySet(), Map.Entry.comparingByValue());
+    return wellVoters() - fullest.getValue() > voters() / 2
+        ? is("SurvivesZoneLoss", "Spread", "a quorum is left when any one zone fails")
+        : isNot(
+            "SurvivesZoneLoss",
+            "OneZoneDecides",
+            "zone %s has %d of %d voters; without it there is no quorum"
+                .formatted(fullest.getKey(), fullest.getValue(), voters()));
   }
 
   private Condition alarmsClear() {
@@ -471,7 +546,11 @@ public final class Report {
                   + " its Pod ends"));
     }
     return switch (member.record().phase()) {
-      case GONE, VOTER -> Optional.empty();
+      case VOTER ->
+          member.answers() && !details(member).trouble().isEmpty()
+              ? Optional.of(new Trouble("Sidecar", message(member, "clients are not led to it")))
+              : Optional.empty();
+      case GONE -> Optional.empty();
       case SUSPECT ->
           isPlanned(member)
               ? Optional.empty()
@@ -489,7 +568,8 @@ public final class Report {
     return operation != null
         && operation.kind() == Latches.Kind.UPDATE_MEMBER
         && operation.target().equals(member.name())
-        && !hasFailed(member);
+        && !hasFailed(member)
+        && details(member).trouble().isEmpty();
   }
 
   /// One that takes its time to start is no trouble yet. One that is not announced to the store

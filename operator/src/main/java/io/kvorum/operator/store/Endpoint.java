@@ -8,16 +8,24 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// Where one member answers, and how. `host` is the name its certificate bears; the address is what
 /// is dialled, so that a name that does not resolve yet makes nobody look dead.
 public record Endpoint(String address, int port, String host, @Nullable Certificates tls) {
 
-  /// What the Secret of a client plane holds, by its keys.
+  /// What the Secret of a plane holds, by its keys.
   public record Certificates(String secret, Map<String, String> pems) {
 
     public static final List<String> KEYS = List.of("ca.crt", "tls.crt", "tls.key");
+
+    /// The same with another text under one key.
+    public Certificates with(String key, String pem) {
+      var changed = new TreeMap<>(pems);
+      changed.put(key, pem);
+      return new Certificates(secret, changed);
+    }
 
     public String pem(String key) {
       return pems.getOrDefault(key, "");
@@ -34,7 +42,7 @@ public record Endpoint(String address, int port, String host, @Nullable Certific
       }
     }
 
-    PrivateKey privateKey() throws InvalidKeyException {
+    public PrivateKey privateKey() throws InvalidKeyException {
       try {
         return Pem.privateKey(pem("tls.key"));
       } catch (InvalidKeyException e) {

@@ -1,13 +1,16 @@
 package io.kvorum.operator.store;
 
+import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
@@ -30,10 +33,12 @@ import java.security.GeneralSecurityException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import javax.net.ssl.SSLException;
 
@@ -52,6 +57,11 @@ public final class Stores implements AutoCloseable {
   /// A connection into nowhere is noticed by then. Servers refuse pings more often than every 5 s.
   private static final long KEEP_ALIVE_SECONDS = 10;
 
+  /// Kvorum's members answer this header with a trailer. Their Status has the version of etcd's
+  /// API.
+  private static final Metadata.Key<String> PRODUCT_VERSION =
+      Metadata.Key.of("kvorum-version", Metadata.ASCII_STRING_MARSHALLER);
+
   private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
   private final Map<Endpoint, ManagedChannel> channels = new ConcurrentHashMap<>();
 
@@ -64,7 +74,7 @@ public final class Stores implements AutoCloseable {
 
   /// Asks all members at once; takes no longer than one call.
   public Map<String, StatusOutcome> statuses(Map<String, Endpoint> endpoints) {
-    var calls = new LinkedHashMap<String, ListenableFuture<StatusResponse>>();
+    var calls = new LinkedHashMap<String, ListenableFuture<StatusReply>>();
     var outcomes = new LinkedHashMap<String, StatusOutcome>();
     endpoints.forEach((name, endpoint) -> {
       try {
@@ -80,16 +90,24 @@ public final class Stores implements AutoCloseable {
 
   private static final Endpoint NOWHERE = new Endpoint("", 0, "", null);
 
-  private ListenableFuture<StatusResponse> askStatus(Endpoint endpoint) {
-    return MaintenanceGrpc.newFutureStub(channel(endpoint))
-        .withDeadlineAfter(DEADLINE_MILLIS, TimeUnit.MILLISECONDS)
-        .status(StatusRequest.getDefaultInstance());
+  private ListenableFuture<StatusReply> askStatus(Endpoint endpoint) {
+    var asked = new Metadata();
+    asked.put(PRODUCT_VERSION, "?");
+    var trailers = new AtomicReference<Metadata>();
+    ListenableFuture<StatusResponse> answer =
+        MaintenanceGrpc.newFutureStub(channel(endpoint))
+            .withInterceptors(
+                MetadataUtils.newAttachHeadersInterceptor(asked),
+                MetadataUtils.newCaptureMetadataInterceptor(new AtomicReference<>(), trailers))
+            .withDeadlineAfter(DEADLINE_MILLIS, TimeUnit.MILLISECONDS)
+            .status(StatusRequest.getDefaultInstance());
+    return Futures.transform(
+        answer, response -> reply(response, Objects.requireNonNull(trailers.get())), Runnable::run);
   }
 
-  private StatusOutcome await(Endpoint endpoint, ListenableFuture<StatusResponse> call) {
+  private StatusOutcome await(Endpoint endpoint, ListenableFuture<StatusReply> call) {
     try {
-      StatusResponse response = call.get(2 * DEADLINE_MILLIS, TimeUnit.MILLISECONDS);
-      return new StatusOutcome.Replied(reply(response));
+      return new StatusOutcome.Replied(call.get(2 * DEADLINE_MILLIS, TimeUnit.MILLISECONDS));
     } catch (ExecutionException e) {
       Status status = Status.fromThrowable(e);
       dropIfBroken(endpoint, status);
@@ -102,13 +120,13 @@ public final class Stores implements AutoCloseable {
     }
   }
 
-  private static StatusReply reply(StatusResponse response) {
+  private static StatusReply reply(StatusResponse response, Metadata trailers) {
     return new StatusReply(
         hex(response.getHeader().getClusterId()),
         hex(response.getHeader().getMemberId()),
         response.getLeader() == 0 ? "" : hex(response.getLeader()),
         response.getIsLearner(),
-        response.getVersion(),
+        Objects.requireNonNullElse(trailers.get(PRODUCT_VERSION), response.getVersion()),
         response.getDbSize(),
         List.copyOf(response.getErrorsList()));
   }

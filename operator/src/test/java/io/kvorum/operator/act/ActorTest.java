@@ -28,6 +28,7 @@ import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Settings;
 import io.kvorum.operator.store.Stores;
+import io.kvorum.operator.tls.Encryption;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +66,8 @@ final class ActorTest {
               Observed.Leftovers.NONE,
               Observed.Refused.NOTHING),
           Map.of(),
-          Map.of());
+          Map.of(),
+          Encryption.NONE);
 
   private static final Step.CreatePod CREATE_POD =
       new Step.CreatePod(

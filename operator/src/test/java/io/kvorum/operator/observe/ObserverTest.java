@@ -23,6 +23,7 @@ import io.kvorum.operator.plan.VolumeState;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Settings;
 import io.kvorum.operator.store.Stores;
+import io.kvorum.operator.tls.Encryption;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,7 +77,9 @@ final class ObserverTest {
   private Observed look() {
     try (var stores = new Stores()) {
       var observer = new Observer(client, new Caches(), stores, new Applied(), Clock.systemUTC());
-      return observer.observe(cluster("now"), Settings.of(cluster("now")), Map.of()).observed();
+      return observer
+          .observe(cluster("now"), Settings.of(cluster("now")), Encryption.NONE, Map.of())
+          .observed();
     }
   }
 

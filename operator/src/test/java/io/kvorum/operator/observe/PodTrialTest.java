@@ -52,7 +52,7 @@ final class PodTrialTest {
     return ClusterObjects.pod(
         settings,
         new Step.CreatePod(
-            "demo-1", Step.StartsAs.EXISTING, List.of(), Scheme.HTTP, PodState.Role.VOTER, ""));
+            "demo-1", Step.StartsAs.EXISTING, List.of(), Scheme.HTTPS, PodState.Role.VOTER, ""));
   }
 
   private void answer(int code, String message) {
@@ -61,7 +61,7 @@ final class PodTrialTest {
     server
         .expect()
         .post()
-        .withPath("/api/v1/namespaces/default/pods?dryRun=All")
+        .withPath("/api/v1/namespaces/default/pods?fieldValidation=Strict&dryRun=All")
         .andReturn(code, status)
         .once();
   }
@@ -69,7 +69,7 @@ final class PodTrialTest {
   /// What is said when members run with one CPU and shall have this much.
   private String refusal(String cpu) {
     Settings wanted = settings(cpu);
-    return new PodTrial(client, new CertificateTrial(client))
+    return new PodTrial(client)
         .refusal(wanted, wanted.desired(), List.of(pod(settings("1"))), Instant.EPOCH);
   }
 

@@ -274,6 +274,7 @@ final class PlanScript {
         Stream.of(line.getOrDefault("toldOf", "demo-1,demo-2,demo-3").split(",", -1))
             .map(name ->
                 naming.peerUrl(name, line.containsKey("https") ? Scheme.HTTPS : Scheme.HTTP))
-            .collect(Collectors.toSet()));
+            .collect(Collectors.toSet()),
+        line.getOrDefault("zone", ""));
   }
 }

@@ -436,7 +436,8 @@ final class World {
         pod.trouble,
         pod.restarts,
         pod.exitCode,
-        pod.initialPeerUrls);
+        pod.initialPeerUrls,
+        "");
   }
 
   private Health health(String name) {

@@ -10,6 +10,8 @@ import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Which Pods an edit restarts, and which a new operator does.
 final class PodTemplateTest {
@@ -53,5 +55,87 @@ final class PodTemplateTest {
   void editedSpec_restartsMembers() {
     Pod pod = podOfAnEarlierOperator(settings("u1", "1"));
     assertThat(PodTemplate.identity(settings("u1", "2"), pod)).isEqualTo("earlier");
+  }
+
+  private static Settings cluster(int generation, String spec, String status) {
+    return Settings.of(
+        Serialization.unmarshal(
+            "metadata: {name: demo, namespace: default, generation: %d}\nspec: %s\nstatus: %s"
+                .formatted(generation, spec, status),
+            StoreCluster.class));
+  }
+
+  @Test
+  void clusterFromBeforeEncryption_keepsItsPods_untilItIsEdited() {
+    String spec = "{version: '1', tls: {}}";
+    Settings kept = cluster(4, spec, "{clusterID: c1, observedGeneration: 4}");
+    Pod pod = podOfAnEarlierOperator(kept);
+    // As the operator of that time wrote it.
+    pod.getMetadata()
+        .getAnnotations()
+        .put(Labels.SPEC, Content.hash(List.of(Scheme.HTTP, kept.spec())));
+
+    assertThat(Plane.values()).allMatch(plane -> kept.tls(plane) == null);
+    assertThat(PodTemplate.identity(kept, pod)).isEqualTo(kept.desired().templates().http());
+    for (String status :
+        List.of(
+            "{clusterID: c1, observedGeneration: 4}",
+            "{clusterID: c1, observedGeneration: 5, tlsDefaults: true}")) {
+      Settings edited = cluster(5, spec, status);
+      assertThat(Plane.values()).allMatch(edited::asksForCertificates);
+      assertThat(PodTemplate.identity(edited, pod)).isEqualTo("earlier");
+    }
+  }
+
+  @Test
+  void clusterThatIsAppliedAgain_encryptsAsItsVolumesDid() {
+    StoreCluster again =
+        Serialization.unmarshal("metadata: {name: demo, uid: u2}\nspec: {}", StoreCluster.class);
+    for (String status : List.of("{clusterID: c1, observedGeneration: 1}", "null")) {
+      Settings earlier = cluster(1, "{}", status);
+
+      assertThat(
+              Settings.of(again, List.of(ClusterObjects.volume(earlier, "demo-1", 1)))
+                  .tlsDefaults())
+          .isEqualTo(status.equals("null"));
+    }
+  }
+
+  @Test
+  void otherAuthorities_restartUpstreamEtcdAlone() {
+    for (String image : List.of("etcd", "store")) {
+      Settings settings = cluster(1, "{image: {repository: %s}}".formatted(image), "null");
+      Pod pod = podOfAnEarlierOperator(settings.trusting("old"));
+      String wanted = settings.desired().templates().http();
+
+      assertThat(PodTemplate.identity(settings, pod))
+          .as("while they are unknown")
+          .isEqualTo(wanted);
+      assertThat(PodTemplate.identity(settings.trusting("new"), pod).equals(wanted))
+          .isEqualTo(image.equals("store"));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          {containers: [{name: store, args: [x]}]}                                   | args of container
+          {containers: [{name: store, livenessProbe: null}]}                         | livenessProbe
+          {containers: [{name: store, ports: [{containerPort: 1}]}]}                 | ports
+          {containers: [{name: store, $patch: delete}]}                              | name of container
+          {containers: [{name: store, env: [{name: ETCD_WAL_DIR, value: /tmp}]}]}    | ETCD_WAL_DIR
+          {containers: [{name: store, volumeMounts: [{mountPath: /var/lib/kvorum/data}]}]} | mount /var
+          {volumes: [{name: data, emptyDir: {}}]}                                    | volume data
+          {$patch: replace}                                                          | hostname
+          {tolerations: all}                                                         | spec.tolerations
+          """)
+  void patchOfWhatIsOurs_isNamed_andLeftOut(String patch, String words) {
+    Settings settings = cluster(1, "{podTemplate: {spec: %s}}".formatted(patch), "null");
+
+    assertThat(PodTemplate.fault(settings)).contains(words);
+    assertThat(podOfAnEarlierOperator(settings).getSpec())
+        .isEqualTo(podOfAnEarlierOperator(cluster(1, "{}", "null")).getSpec());
   }
 }

@@ -18,6 +18,7 @@ import io.kvorum.operator.plan.Reading;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
 import io.kvorum.operator.pods.Settings;
+import io.kvorum.operator.tls.Encryption;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +55,18 @@ final class ReportTest {
     assertThat(degraded(0, Trouble.IMAGE)).startsWith("True ImagePull Pod demo-2: ");
   }
 
+  @Test
+  void zoneThatHoldsAQuorum_isNamed() {
+    assertThat(condition("SurvivesZoneLoss", 0, Trouble.NONE))
+        .isEqualTo(
+            "False OneZoneDecides zone north has 1 of 1 voters; without it there is no quorum");
+  }
+
   private static String degraded(int restarts, Trouble trouble) {
+    return condition("Degraded", restarts, trouble);
+  }
+
+  private static String condition(String type, int restarts, Trouble trouble) {
     var up = new Health.Up("1", "1", false);
     var silent = new Health.Silent("refused");
     var members =
@@ -80,16 +92,16 @@ final class ReportTest {
     var status =
         Report.of(
             SETTINGS,
-            new Sight(observed, Map.of(), Map.of()),
+            new Sight(observed, Map.of(), Map.of(), Encryption.NONE),
             new Report.Taken(new Step.Wait("demo-2 starts as a learner"), List.of(), ""),
             1L,
             null);
-    Condition degraded =
+    Condition found =
         Objects.requireNonNull(status.conditions()).stream()
-            .filter(condition -> condition.getType().equals("Degraded"))
+            .filter(condition -> condition.getType().equals(type))
             .findFirst()
             .orElseThrow();
-    return "%s %s %s".formatted(degraded.getStatus(), degraded.getReason(), degraded.getMessage());
+    return "%s %s %s".formatted(found.getStatus(), found.getReason(), found.getMessage());
   }
 
   private static Member member(int serial, MemberRecord.Phase phase, PodState pod, Health health) {
@@ -116,7 +128,8 @@ final class ReportTest {
         trouble,
         restarts,
         OptionalInt.empty(),
-        Set.of(url(1), url(2)));
+        Set.of(url(1), url(2)),
+        "north");
   }
 
   private static String url(int serial) {

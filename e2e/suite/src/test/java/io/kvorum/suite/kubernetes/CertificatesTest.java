@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.testkit.Certificates;
+import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
@@ -20,6 +22,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceAccessMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Certificates come, change and are wrong while a cluster lives.
 @ResourceLock(value = SharedKubernetes.NODES, mode = ResourceAccessMode.READ)
@@ -45,7 +49,7 @@ final class CertificatesTest {
 
   @AfterEach
   void deleteClusters() {
-    kubernetes.kubectl("delete", "kvc", "plain", "--ignore-not-found");
+    kubernetes.kubectl("delete", "kvc", "plain", "secure", "--ignore-not-found");
   }
 
   /// Applies a Secret with a certificate for all members of a cluster, signed by the authority.
@@ -81,15 +85,15 @@ final class CertificatesTest {
     }
   }
 
-  private static void form(String name) {
+  private static void form(String name, String spec) {
     kubernetes.apply(
         """
         apiVersion: kvorum.io/v1alpha1
         kind: StoreCluster
         metadata: {name: %s}
-        spec: {replicas: 3, version: "0.1.0", storage: {size: 1Gi}}
+        spec: {storage: {size: 1Gi, retention: {onClusterDelete: Delete}}, %s}
         """
-            .formatted(name));
+            .formatted(name, spec));
     awaitCondition(name, "Ready", "");
   }
 
@@ -118,7 +122,7 @@ final class CertificatesTest {
 
   @Test
   void membersBeginToEncrypt_andKeepWhatWorks() throws Exception {
-    form("plain");
+    form("plain", "version: 0.1.0, tls: {peer: {source: None}}");
     try (var client = new StoreClient(kubernetes.endpoints("plain").getFirst())) {
       client.put("kept", "plain");
     }
@@ -126,14 +130,74 @@ final class CertificatesTest {
     patch("plain", PEERS.formatted("first"));
     awaitCondition("plain", "Ready", "");
 
-    secret("second", "plain", "other");
+    List<String> endpoints = kubernetes.endpoints("plain");
     patch("plain", PEERS.formatted("second"));
-    awaitCondition("plain", "Stalled", "Secret first and with Secret second would not trust");
-    assertThat(kubernetes.endpoints("plain")).hasSize(3);
-    patch("plain", PEERS.formatted("first"));
+    awaitCondition("plain", "Stalled", "Secret second does not exist");
+    secret("second", "plain", "other");
     awaitCondition("plain", "Ready", "");
+    assertThat(field("plain-peer-bundle", "ca.crt")).isEqualTo(base64("other.crt"));
+    assertThat(kubernetes.endpoints("plain"))
+        .as("the addresses of the same Pods")
+        .isEqualTo(endpoints);
     try (var client = new StoreClient(kubernetes.endpoints("plain").getFirst())) {
       assertThat(client.get("kept", false).getKvsCount()).isOne();
     }
+  }
+
+  private static String field(String secret, String key) {
+    return kubernetes.kubectl(
+        "get", "secret", secret, "-o", "jsonpath={.data.%s}".formatted(key.replace(".", "\\.")));
+  }
+
+  /// Upstream etcd has to be restarted for another authority.
+  @ParameterizedTest
+  @ValueSource(strings = {"version: 0.1.0", "version: v3.4.23, image: {repository: etcd}"})
+  void emptyTls_encryptsClients_byAnAuthorityThatCanBeReplaced(String image, @TempDir Path folder)
+      throws IOException {
+    if (image.contains("etcd")) {
+      Program.needs("etcd");
+    }
+    form("secure", image + ", replicas: 1, tls: {}");
+    assertThat(version(application(folder)))
+        .contains('"' + kubernetes.storeCluster("secure").at("/status/version").asText() + '"');
+    String authority = field("secure-client-app", "ca.crt");
+
+    kubernetes.kubectl("delete", "secret", "secure-client-ca");
+
+    awaitCondition("secure", "Reconciling", "");
+    awaitCondition("secure", "Ready", "");
+    assertThat(field("secure-client-bundle", "ca.crt"))
+        .isNotEqualTo(authority)
+        .isEqualTo(field("secure-client-app", "ca.crt"));
+    assertThat(version(application(folder))).contains("etcdserver");
+  }
+
+  /// A curl with the certificate that the operator has made for applications.
+  private static Program.Launch application(Path folder) throws IOException {
+    for (String key : List.of("ca.crt", "tls.crt", "tls.key")) {
+      Files.write(folder.resolve(key), Base64.getDecoder().decode(field("secure-client-app", key)));
+    }
+    return Program.command(
+            "curl",
+            "-sS",
+            "--noproxy",
+            "*",
+            "--cacert",
+            "ca.crt",
+            "--cert",
+            "tls.crt",
+            "--key",
+            "tls.key")
+        .in(folder);
+  }
+
+  private static String version(Program.Launch curl) {
+    Program.Result result =
+        curl.with(
+                "--connect-to",
+                "::" + kubernetes.endpoints("secure").getFirst(),
+                "https://secure-client.default.svc:2379/version")
+            .run(BOUND);
+    return result.output() + result.errors();
   }
 }

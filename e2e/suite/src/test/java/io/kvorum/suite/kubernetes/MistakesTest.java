@@ -175,6 +175,27 @@ final class MistakesTest {
   }
 
   @Test
+  void sidecarThatCannotStart_reachesOneMemberOnly() {
+    form("sidecar", 2, "");
+    String containers = "{\"podTemplate\":{\"spec\":{\"containers\":[{\"name\":\"%s\",%s}]}}}";
+
+    patch("sidecar", containers.formatted("store", "\"command\":[\"sh\"]"));
+    awaitCondition("sidecar", "Stalled", "belongs to the operator: command of container store");
+    patch("sidecar", containers.formatted("store", "\"evn\":[{}]"));
+    awaitCondition("sidecar", "Stalled", "evn");
+    patch("sidecar", containers.formatted("agent", "\"image\":\"bysubox\""));
+    awaitCondition("sidecar", "Stalled", "container agent is not ready");
+    awaitCondition("sidecar", "Progressing", "the Pod of sidecar-");
+    assertThat(kubernetes.kubectl("get", "kvc", "sidecar")).containsPattern("sidecar +Stalled +0 ");
+
+    patch(
+        "sidecar",
+        containers.formatted("agent", "\"image\":\"busybox\",\"command\":[\"sleep\",\"1h\"]"));
+    assertHoldsItsData("sidecar", 2);
+    assertThat(kubernetes.pod("sidecar-1").at("/status/containerStatuses")).hasSize(2);
+  }
+
+  @Test
   void whatBelongsToOthers_isLeftAlone() {
     kubernetes.apply(
         """

@@ -1,4 +1,4 @@
-package io.kvorum.operator.observe;
+package io.kvorum.operator.pods;
 
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import java.net.HttpURLConnection;

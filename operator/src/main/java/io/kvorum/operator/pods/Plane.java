@@ -1,0 +1,54 @@
+package io.kvorum.operator.pods;
+
+import io.kvorum.operator.plan.Naming;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/// Who speaks with a member. Each plane has its own certificates, so that no client passes for a
+/// member.
+public enum Plane {
+  PEER,
+  CLIENT;
+
+  public String text() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  public int port() {
+    return this == PEER ? Naming.PEER_PORT : Naming.CLIENT_PORT;
+  }
+
+  /// The name of one of the plane's Secrets, such as `demo-peer-ca`.
+  public String secret(Naming naming, String what) {
+    return naming.cluster() + "-" + text() + "-" + what;
+  }
+
+  /// The Secret that members mount. The operator alone writes it, whatever the source is.
+  public String bundle(Naming naming) {
+    return secret(naming, "bundle");
+  }
+
+  /// The subject of the members' certificate. The operator shows that of the client plane, and only
+  /// root may change members once users are enabled.
+  public String commonName() {
+    return this == CLIENT ? "root" : "member";
+  }
+
+  /// The names that the members' certificate must bear.
+  public List<String> hosts(Naming naming) {
+    var hosts = new ArrayList<>(List.of(naming.host("*"), naming.host("*") + ".cluster.local"));
+    if (this == CLIENT) {
+      String service = naming.clientService() + "." + naming.namespace();
+      // The last is for kubectl port-forward.
+      hosts.addAll(
+          List.of(
+              naming.clientService(),
+              service,
+              service + ".svc",
+              service + ".svc.cluster.local",
+              "localhost"));
+    }
+    return hosts;
+  }
+}

@@ -1,0 +1,209 @@
+package io.kvorum.operator.tls;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.crds.TlsPlaneSpec;
+import io.kvorum.operator.pods.Plane;
+import io.kvorum.operator.pods.PodTemplate;
+import io.kvorum.operator.pods.Refusal;
+import io.kvorum.operator.pods.Settings;
+import io.kvorum.operator.store.Endpoint.Certificates;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps the Secrets that the members of one cluster mount. What is wrong with a source never
+/// reaches them: they keep what they have.
+public final class Bundles {
+
+  /// Passes follow each other within milliseconds, and Secrets are in no cache.
+  private static final Duration GOOD_FOR = Duration.ofSeconds(3);
+
+  /// So long cert-manager may take before somebody has to look.
+  private static final Duration ISSUING = Duration.ofSeconds(45);
+
+  private final KubernetesClient client;
+
+  /// The last look: at which cluster and spec, since when these are the same, when, and what it
+  /// found.
+  private List<Object> subject = List.of();
+
+  private Instant since = Instant.EPOCH;
+  private Instant looked = Instant.EPOCH;
+  private Encryption found = Encryption.NONE;
+
+  public Bundles(KubernetesClient client) {
+    this.client = client;
+  }
+
+  /// Takes each plane's next step, unless the cluster is paused. A failure is a part of the answer:
+  /// repairs of members go on.
+  public Encryption keep(Settings settings, List<Pod> pods, Instant now) {
+    List<Object> asked = List.of(settings.uid(), settings.spec(), settings.tlsDefaults());
+    if (!asked.equals(subject)) {
+      since = now;
+    } else if (Duration.between(looked, now).abs().compareTo(GOOD_FOR) < 0) {
+      return found;
+    }
+    var secrets = new Secrets(client, settings);
+    looked = now;
+    try {
+      found =
+          Stream.of(Plane.values())
+              .map(plane -> new Pass(settings, secrets, plane, pods).run())
+              .reduce(Encryption.NONE, Encryption::and);
+    } catch (KubernetesClientException e) {
+      // Kubernetes can't answer now, or another operator was faster: what was found before stands.
+      if (!asked.equals(subject)) {
+        found =
+            new Encryption(
+                "", "reading the Secrets: " + Refusal.message(e), false, "", Instant.MAX);
+      }
+    }
+    subject = asked;
+    return found;
+  }
+
+  /// One look at one plane.
+  private final class Pass {
+
+    private final Settings settings;
+    private final Secrets secrets;
+    private final Plane plane;
+    private final List<Pod> pods;
+
+    /// The bundle, once it is known to be usable.
+    private @Nullable Certificates bundle;
+
+    private Instant expires = Instant.MAX;
+
+    Pass(Settings settings, Secrets secrets, Plane plane, List<Pod> pods) {
+      this.settings = settings;
+      this.secrets = secrets;
+      this.plane = plane;
+      this.pods = pods;
+    }
+
+    Encryption run() {
+      TlsPlaneSpec spec = settings.tls(plane);
+      if (spec == null) {
+        return plane == Plane.PEER && pods.stream().anyMatch(PodTemplate::encryptsToPeers)
+            ? result("members encrypt already, and there is no way back to source None", "")
+            : Encryption.NONE;
+      }
+      try {
+        Certificates stored = secrets.readOwn(plane.bundle(settings.naming()));
+        use(stored);
+        return Boolean.TRUE.equals(settings.spec().paused())
+            ? result(pods.isEmpty() ? "" : fault(stored, List.of()), "")
+            : result("", advance(spec));
+      } catch (GeneralSecurityException e) {
+        return result(String.valueOf(e.getMessage()), "");
+      } catch (KubernetesClientException e) {
+        return result(Refusal.words(e).orElseThrow(() -> e), "");
+      }
+    }
+
+    private Encryption result(String fault, String waiting) {
+      String field = "spec.tls." + plane.text() + ": ";
+      boolean usable = bundle != null && fault(bundle, List.of()).isEmpty();
+      return new Encryption(
+          fault.isEmpty() ? "" : field + fault,
+          waiting.isEmpty() ? "" : field + waiting,
+          usable,
+          bundle == null ? "" : bundle.pem("ca.crt"),
+          expires);
+    }
+
+    private void use(Certificates stored) throws CertificateException {
+      if (stored.equals(bundle) || CertificateCheck.fault(stored, false, List.of()).isEmpty()) {
+        bundle = stored;
+        expires = stored.chain("tls.crt").getFirst().getNotAfter().toInstant();
+      }
+    }
+
+    private String fault(Certificates certificates, List<String> hosts) {
+      return CertificateCheck.fault(certificates, settings.asksForCertificates(plane), hosts);
+    }
+
+    /// Writes what is next, and tells what is waited for then.
+    private String advance(TlsPlaneSpec spec) throws GeneralSecurityException {
+      // Pods from before the bundles have mounted their source: that is where the way begins.
+      for (Pod pod : pods) {
+        String mounted = PodTemplate.secret(pod, plane);
+        if (bundle == null
+            && !mounted.isEmpty()
+            && fault(secrets.read(mounted), List.of()).isEmpty()) {
+          write(secrets.read(mounted));
+        }
+      }
+      Certificates source = source(spec);
+      if (spec.issuerRef() != null && source.pem("tls.crt").isEmpty()) {
+        String words =
+            "cert-manager has not issued yet; see kubectl describe certificate " + source.secret();
+        if (looked.isBefore(since.plus(ISSUING))) {
+          return words;
+        }
+        throw new CertificateException(words);
+      }
+      String fault =
+          fault(
+              source,
+              pods.stream()
+                  .map(pod -> settings.naming().host(pod.getMetadata().getName()))
+                  .sorted()
+                  .toList());
+      if (!fault.isEmpty()) {
+        throw new CertificateException(fault);
+      }
+      Rotation next =
+          bundle == null
+              ? new Rotation(source, "")
+              : Rotation.next(bundle, source, new Handshakes(plane, pods));
+      write(next.bundle());
+      if (plane == Plane.CLIENT && spec.secretRef() == null && spec.issuerRef() == null) {
+        keepApplication(next.bundle(), source);
+      }
+      return next.waiting();
+    }
+
+    /// Applications take the same steps as members.
+    private void keepApplication(Certificates members, Certificates source)
+        throws GeneralSecurityException {
+      Certificates app = own("app");
+      if (!app.missing().isEmpty() || members.pem("tls.crt").equals(source.pem("tls.crt"))) {
+        app = Authority.of(own("ca"), looked).issue(app, "app", List.of());
+      }
+      secrets.write(app.with("ca.crt", members.pem("ca.crt")));
+    }
+
+    private void write(Certificates content) throws CertificateException {
+      use(secrets.write(new Certificates(plane.bundle(settings.naming()), content.pems())));
+    }
+
+    private Certificates source(TlsPlaneSpec spec) throws GeneralSecurityException {
+      if (spec.secretRef() != null) {
+        return secrets.read(Objects.requireNonNull(spec.secretRef().name()));
+      }
+      if (spec.issuerRef() != null) {
+        Certificates issued = own("cert-manager");
+        CertManagerRequest.ask(client, settings, plane, spec.issuerRef(), issued.secret());
+        return issued;
+      }
+      Authority authority = Authority.of(own("ca"), looked);
+      secrets.write(authority.own());
+      return secrets.write(
+          authority.issue(own("members"), plane.commonName(), plane.hosts(settings.naming())));
+    }
+
+    private Certificates own(String what) throws CertificateException {
+      return secrets.readOwn(plane.secret(settings.naming(), what));
+    }
+  }
+}

@@ -1,0 +1,67 @@
+package io.kvorum.operator.tls;
+
+import io.kvorum.node.trust.KeyMatch;
+import io.kvorum.node.trust.Trust;
+import io.kvorum.operator.store.Endpoint.Certificates;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+
+/// Judges certificates before a member has to live with them.
+final class CertificateCheck {
+
+  private static final String KEY_TYPE = "UNKNOWN";
+
+  private CertificateCheck() {}
+
+  /// Why members can't use the Secret; empty if they can.
+  ///
+  /// @param asClient whether the certificate is shown to servers, too
+  /// @param hosts the names that it must bear
+  static String fault(Certificates own, boolean asClient, List<String> hosts) {
+    if (own.missing().equals(Certificates.KEYS)) {
+      return "Secret " + own.secret() + " does not exist or is empty";
+    }
+    if (!own.missing().isEmpty()) {
+      return "Secret %s has no %s".formatted(own.secret(), String.join(", ", own.missing()));
+    }
+    try {
+      requireTrust(own.chain("ca.crt"), own, asClient);
+      X509Certificate leaf = own.chain("tls.crt").getFirst();
+      if (!new KeyMatch(own.privateKey(), leaf.getPublicKey()).holds()) {
+        return "Secret %s: its tls.key is not the key of its tls.crt".formatted(own.secret());
+      }
+      return hosts.stream()
+          .filter(host -> !Trust.isFor(host, leaf))
+          .findFirst()
+          .map(host -> "Secret %s: its tls.crt is not for %s".formatted(own.secret(), host))
+          .orElse("");
+    } catch (CertificateException e) {
+      return "Secret %s: by its ca.crt its tls.crt cannot be trusted: %s"
+          .formatted(own.secret(), e.getMessage());
+    } catch (GeneralSecurityException e) {
+      return "Secret %s: %s".formatted(own.secret(), e.getMessage());
+    }
+  }
+
+  static boolean vouchesFor(X509Certificate authority, Certificates shown) {
+    try {
+      requireTrust(List.of(authority), shown, false);
+      return true;
+    } catch (CertificateException _) {
+      return false;
+    }
+  }
+
+  private static void requireTrust(
+      List<X509Certificate> authorities, Certificates shown, boolean asClient)
+      throws CertificateException {
+    Trust trust = Trust.in(authorities, _ -> {});
+    X509Certificate[] chain = shown.chain("tls.crt").toArray(new X509Certificate[0]);
+    trust.checkServerTrusted(chain, KEY_TYPE);
+    if (asClient) {
+      trust.checkClientTrusted(chain, KEY_TYPE);
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package io.kvorum.operator.tls;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.kvorum.node.trust.Trust;
+import io.kvorum.operator.pods.Plane;
+import io.kvorum.operator.pods.PodTemplate;
+import io.kvorum.operator.store.Endpoint.Certificates;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.security.GeneralSecurityException;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.util.List;
+import java.util.function.Predicate;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocket;
+
+/// Finds out by a TLS handshake with each member whom it trusts and what it shows.
+record Handshakes(Plane plane, List<Pod> pods) implements Rotation.Evidence {
+
+  private static final int TIMEOUT_MILLIS = 2_000;
+
+  @Override
+  public List<String> notAccepting(Certificates next) throws GeneralSecurityException {
+    return failing(next, _ -> true);
+  }
+
+  @Override
+  public List<String> notShowing(Certificates next) throws GeneralSecurityException {
+    return failing(next, next.chain("tls.crt").getFirst()::equals);
+  }
+
+  private List<String> failing(Certificates own, Predicate<Certificate> expected)
+      throws GeneralSecurityException {
+    try {
+      // Nothing is sent, so it does not matter who answers.
+      var tls =
+          (JdkSslContext)
+              SslContextBuilder.forClient()
+                  .sslProvider(SslProvider.JDK)
+                  .trustManager(Trust.inEverybody(_ -> {}))
+                  .keyManager(own.privateKey(), own.chain("tls.crt"))
+                  .build();
+      return pods.stream()
+          .filter(this::listens)
+          .filter(pod -> !passes(tls.context(), pod, expected))
+          .map(pod -> pod.getMetadata().getName())
+          .sorted()
+          .toList();
+    } catch (SSLException e) {
+      throw new CertificateException(
+          "Secret %s cannot be used: %s".formatted(own.secret(), e.getMessage()), e);
+    }
+  }
+
+  private boolean listens(Pod pod) {
+    return pod.getStatus() != null
+        && pod.getStatus().getPodIP() != null
+        && (plane == Plane.PEER
+            ? PodTemplate.encryptsToPeers(pod)
+            : !PodTemplate.secret(pod, plane).isEmpty());
+  }
+
+  /// A member that does not run is waited for as well: it may be reading the old files just now.
+  private boolean passes(SSLContext tls, Pod pod, Predicate<Certificate> expected) {
+    try (var socket = (SSLSocket) tls.getSocketFactory().createSocket()) {
+      // With TLS 1.3 the handshake is over for a client before the server has judged it.
+      socket.setEnabledProtocols(new String[] {"TLSv1.2"});
+      socket.setSoTimeout(TIMEOUT_MILLIS);
+      socket.connect(
+          new InetSocketAddress(pod.getStatus().getPodIP(), plane.port()), TIMEOUT_MILLIS);
+      socket.startHandshake();
+      return expected.test(socket.getSession().getPeerCertificates()[0]);
+    } catch (IOException _) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package io.kvorum.operator.tls;
+
+import io.kvorum.node.trust.Pem;
+import io.kvorum.operator.store.Endpoint.Certificates;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// The way of a bundle to the certificates of its source, one write at a time: members trust both
+/// authorities, then they get the new certificate, then the old authority goes. Kubelets take
+/// minutes to bring a write to the members, so each step waits for evidence that the one before has
+/// arrived.
+///
+/// @param bundle what the bundle shall hold now
+/// @param waiting what is waited for then; empty when the bundle equals its source
+record Rotation(Certificates bundle, String waiting) {
+
+  /// What the running members do. Each answers with the names of those who don't yet.
+  interface Evidence {
+
+    List<String> notAccepting(Certificates next) throws GeneralSecurityException;
+
+    List<String> notShowing(Certificates next) throws GeneralSecurityException;
+  }
+
+  /// Both the bundle and the source must be usable.
+  static Rotation next(Certificates bundle, Certificates source, Evidence members)
+      throws GeneralSecurityException {
+    List<X509Certificate> trusted = bundle.chain("ca.crt");
+    List<X509Certificate> wanted = source.chain("ca.crt");
+    if (!trusted.containsAll(wanted)) {
+      var both = new StringBuilder();
+      for (X509Certificate each :
+          Stream.concat(trusted.stream(), wanted.stream()).distinct().toList()) {
+        both.append(Pem.text("CERTIFICATE", each.getEncoded()));
+      }
+      return new Rotation(bundle.with("ca.crt", both.toString()), "members get the new authority");
+    }
+    if (!bundle.pem("tls.crt").equals(source.pem("tls.crt"))) {
+      // A mere renewal waits for nobody: a member that is out of reach must not let all others
+      // expire.
+      boolean sameAuthority =
+          trusted.stream()
+              .allMatch(each ->
+                  CertificateCheck.vouchesFor(each, bundle)
+                      == CertificateCheck.vouchesFor(each, source));
+      List<String> behind = sameAuthority ? List.of() : members.notAccepting(source);
+      return behind.isEmpty()
+          ? new Rotation(
+              bundle.with("tls.crt", source.pem("tls.crt")).with("tls.key", source.pem("tls.key")),
+              "members get the new certificate")
+          : waitingFor(bundle, behind, "trust the new authority");
+    }
+    List<String> behind = wanted.containsAll(trusted) ? List.of() : members.notShowing(source);
+    return behind.isEmpty()
+        ? new Rotation(new Certificates(bundle.secret(), source.pems()), "")
+        : waitingFor(bundle, behind, "show the new certificate");
+  }
+
+  private static Rotation waitingFor(Certificates bundle, List<String> members, String what) {
+    return new Rotation(
+        bundle, "waiting for Pods %s to %s".formatted(String.join(", ", members), what));
+  }
+}

@@ -1,0 +1,103 @@
+package io.kvorum.operator.tls;
+
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.Secret;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kvorum.operator.pods.ClusterObjects;
+import io.kvorum.operator.pods.Labels;
+import io.kvorum.operator.pods.Settings;
+import io.kvorum.operator.store.Endpoint.Certificates;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.CertificateException;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// The Secrets with a cluster's certificates, for one pass.
+public final class Secrets {
+
+  private final KubernetesClient client;
+  private final Settings settings;
+
+  /// As they were read: a Secret is written only over the version that was decided on.
+  private final Map<String, Optional<Secret>> seen = new HashMap<>();
+
+  public Secrets(KubernetesClient client, Settings settings) {
+    this.client = client;
+    this.settings = settings;
+  }
+
+  private Optional<Secret> get(String name) {
+    return seen.computeIfAbsent(
+        name,
+        _ ->
+            Optional.ofNullable(
+                client.secrets().inNamespace(settings.naming().namespace()).withName(name).get()));
+  }
+
+  /// The Secret's certificates; empty texts for what it lacks, or if there is none.
+  public Certificates read(String name) {
+    Map<String, String> data = get(name).map(Secret::getData).orElse(Map.of());
+    var pems = new TreeMap<String, String>();
+    for (String key : Certificates.KEYS) {
+      pems.put(
+          key,
+          new String(
+              Base64.getDecoder().decode(data.getOrDefault(key, "")), StandardCharsets.UTF_8));
+    }
+    return new Certificates(name, pems);
+  }
+
+  /// As `read`, of one that the operator writes.
+  Certificates readOwn(String name) throws CertificateException {
+    requireOwn(settings, get(name).orElse(null));
+    return read(name);
+  }
+
+  /// What an earlier cluster of the same name left counts as this one's: its members may still run.
+  static void requireOwn(Settings settings, @Nullable HasMetadata there)
+      throws CertificateException {
+    if (there != null
+        && (!settings.naming().cluster().equals(there.getMetadata().getLabels().get(Labels.CLUSTER))
+            || Labels.clusterOf(there).isEmpty())) {
+      throw new CertificateException(
+          "%s %s exists and is not this cluster's"
+              .formatted(there.getKind(), there.getMetadata().getName()));
+    }
+  }
+
+  /// Writes a Secret of the cluster, unless it is so already.
+  Certificates write(Certificates wanted) throws CertificateException {
+    Optional<Secret> there = get(wanted.secret());
+    Optional<ObjectMeta> current =
+        there.map(Secret::getMetadata).filter(each -> Labels.areOf(settings, each.getLabels()));
+    if (readOwn(wanted.secret()).equals(wanted) && current.isPresent()) {
+      return wanted;
+    }
+    var secret = new Secret();
+    secret.setType("kubernetes.io/tls");
+    secret.setMetadata(
+        current.orElseGet(() ->
+            ClusterObjects.metadata(settings, wanted.secret())
+                .removeFromLabels(Labels.INSTANCE)
+                .build()));
+    there.ifPresent(
+        old -> secret.getMetadata().setResourceVersion(old.getMetadata().getResourceVersion()));
+    wanted
+        .pems()
+        .forEach((key, pem) ->
+            secret
+                .getData()
+                .put(
+                    key, Base64.getEncoder().encodeToString(pem.getBytes(StandardCharsets.UTF_8))));
+    seen.put(
+        wanted.secret(),
+        Optional.of(
+            there.isEmpty() ? client.resource(secret).create() : client.resource(secret).update()));
+    return wanted;
+  }
+}
