@@ -537,7 +537,7 @@ public final class Report {
   }
 
   private Optional<Trouble> trouble(Member member) {
-    if (Copies.isDoomed(member)) {
+    if (Copies.isDoomed(member) && member.record().phase() != MemberRecord.Phase.GONE) {
       return Optional.of(
           new Trouble(
               "VolumeDeleted",

@@ -56,7 +56,11 @@ final class MemoryLimitTest {
         var member = MemberProcess.named("infra0", folder, "localhost");
         var polite = new StoreClient(member.endpoint(), BOUND)) {
       List<String> flags = member.flags("--", true, "infra0=" + member.peerUrl(), "new");
-      member.start(group.limit(member.launch().words()).with(flags.toArray(String[]::new)));
+      member.start(
+          group
+              .limit(member.launch().words())
+              .with(flags.toArray(String[]::new))
+              .with("--quota-backend-bytes=" + (8L << 30)));
       member.awaitHealthy();
       polite.put(Hoard.READ, "v".repeat(Hoard.BYTES));
 

@@ -218,8 +218,7 @@ final class TrialCluster implements AutoCloseable {
   /// Deletes a Pod with its volume claim; another member must take its place, under a new name.
   void deletePodAndVolume(String pod) {
     String claim = kubernetes.pod(pod).findValue("claimName").asText();
-    kubernetes.kubectl("delete", "pod/" + pod, "pvc/" + claim);
-    awaitReplaced(pod);
+    lose(pod, "delete", "pod/" + pod, "pvc/" + claim);
   }
 
   /// From now on a member that may come back is waited for a moment only, and losses may follow
@@ -237,12 +236,14 @@ final class TrialCluster implements AutoCloseable {
 
   /// Deletes the node of a Pod, as a cloud does with a machine that is gone.
   void deleteNodeOf(String pod) {
-    kubernetes.kubectl("delete", "node", nodeOf(pod));
-    awaitReplaced(pod);
+    lose(pod, "delete", "node", nodeOf(pod));
   }
 
-  private void awaitReplaced(String pod) {
+  /// Runs a command of kubectl that costs a member, and waits until another has its place.
+  private void lose(String pod, String... command) {
+    // The operator may be done before kubectl is.
     var before = new TreeSet<>(members());
+    kubernetes.kubectl(command);
     LocalKubernetes.await(
         pod + " is replaced",
         SETTLES,

@@ -70,7 +70,8 @@ final class WideWritesTest {
       var whole = new Deletions(client, false);
 
       var reading = TxnRequest.newBuilder().addSuccess(put("beside", ByteString.EMPTY, 0));
-      for (int i = 0; i < 60; i++) {
+      // The answer is twice the heap. Many more ranges would be refused before they are applied.
+      for (int i = 0; i < 4; i++) {
         reading.addSuccess(RequestOp.newBuilder().setRequestRange(all()));
       }
       assertThat(refusal(() -> kv.txn(reading.build()))).isEqualTo(APPLIED_UNANSWERED);

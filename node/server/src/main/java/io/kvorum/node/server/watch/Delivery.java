@@ -46,7 +46,7 @@ final class Delivery {
     try {
       for (long bytes = 0; bytes < TURN_BYTES && !waiting.isEmpty(); ) {
         WatchStream.Parcel parcel = waiting.remove();
-        bytes += parcel.bytes();
+        bytes += parcel.stream().isClosed() ? 0 : parcel.bytes();
         if (parcel.write()) {
           ready.accept(parcel.stream());
         }

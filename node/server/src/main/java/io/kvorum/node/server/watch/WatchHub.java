@@ -77,6 +77,10 @@ public final class WatchHub implements StateObserver {
   private final Settings settings;
   private final Mailbox<Runnable> mailbox = new Mailbox<>(Integer.MAX_VALUE);
   private final AtomicLong queuedBytes = new AtomicLong();
+
+  /// The memory of watchers, and of wishes that wait for this thread.
+  private final AtomicLong watcherBytes = new AtomicLong();
+
   private final StageThread thread;
 
   /// Whether there are watchers. Set before the current revision is read for the first one, and
@@ -98,7 +102,6 @@ public final class WatchHub implements StateObserver {
   private final RecentEvents recent;
   private final Map<EventExecutor, Delivery> deliveries = new LinkedHashMap<>();
   private int watchers;
-  private long watcherBytes;
   private boolean reading;
 
   /// Whether the last read was of a wide revision: the others have their turn.
@@ -296,7 +299,24 @@ public final class WatchHub implements StateObserver {
   }
 
   void create(Create create) {
-    post(() -> doCreate(create));
+    long bytes = create.wish().bytes();
+    if (watcherBytes.addAndGet(bytes) > settings.memoryBytes()) {
+      watcherBytes.addAndGet(-bytes);
+      refuse(create.stream(), NO_MEMORY);
+      return;
+    }
+    post(() -> {
+      doCreate(create);
+      watcherBytes.addAndGet(-bytes);
+    });
+  }
+
+  /// Runs `receipt` on the stream's event loop, after the answers to its requests so far.
+  void afterAnswers(WatchStream stream, Runnable receipt) {
+    post(() -> {
+      stream.setReceipt(receipt);
+      streamsToFlush.add(stream);
+    });
   }
 
   /// Answers a request that can't be watched for.
@@ -342,11 +362,11 @@ public final class WatchHub implements StateObserver {
       return;
     }
     // A stream leaves as much free as it holds already, so that one can't shut out the others.
-    if (watcherBytes + create.wish().bytes() > settings.memoryBytes() - stream.watcherBytes()) {
+    if (watcherBytes.get() > settings.memoryBytes() - stream.watcherBytes()) {
       doRefuse(stream, NO_MEMORY);
       return;
     }
-    watcherBytes += create.wish().bytes();
+    watcherBytes.addAndGet(create.wish().bytes());
     long now = now();
     long id = create.requestedId() != 0 ? create.requestedId() : stream.newId();
     long next = create.startRevision() == 0 ? now + 1 : create.startRevision();
@@ -387,7 +407,7 @@ public final class WatchHub implements StateObserver {
     move(watcher, Place.ENDED);
     notified.remove(watcher);
     counters.watchers.decrement();
-    watcherBytes -= watcher.wish().bytes();
+    watcherBytes.addAndGet(-watcher.wish().bytes());
     watchers--;
     if (watchers == 0) {
       active = false;
@@ -403,6 +423,8 @@ public final class WatchHub implements StateObserver {
     streamsToFlush.remove(stream);
     progressAsked.removeIf(asked -> asked.stream() == stream);
     stream.watchers().forEach(this::end);
+    // A parcel that waits keeps the stream, and would keep their keys.
+    stream.watchers().clear();
     wholeRevisions.give(stream.takeWide());
     counters.watchStreams.decrement();
   }

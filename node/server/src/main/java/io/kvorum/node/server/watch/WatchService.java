@@ -26,6 +26,9 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
   /// events to leave in large writes.
   private static final int READY_BYTES = 256 << 10;
 
+  /// So many requests of a stream may wait for the hub.
+  private static final int REQUESTS_AHEAD = 64;
+
   private final WatchHub hub;
   private final Backend backend;
   private final OpenStreams streams;
@@ -67,6 +70,7 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
     private Runnable unregister = () -> {};
     private boolean ended;
     private boolean requestHeldBack;
+    private long requests;
 
     Connection(WatchHub hub, Backend backend, ServerCallStreamObserver<WatchResponse> call) {
       this.hub = hub;
@@ -112,6 +116,14 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
         case PROGRESS_REQUEST -> hub.progress(stream);
         case REQUESTUNION_NOT_SET -> {}
       }
+      if (++requests % REQUESTS_AHEAD == 0) {
+        hub.afterAnswers(stream, this::askForNext);
+      } else {
+        askForNext();
+      }
+    }
+
+    private void askForNext() {
       if (call.isReady()) {
         call.request(1);
       } else {

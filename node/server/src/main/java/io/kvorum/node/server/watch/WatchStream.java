@@ -33,7 +33,10 @@ final class WatchStream {
   /// The bytes of whole wide revisions that the connection has not taken.
   private long wideBytes;
 
-  private boolean closed;
+  private @Nullable Runnable receipt;
+
+  /// Written by the hub.
+  private volatile boolean closed;
 
   /// Whether some watcher waits for this stream to take more.
   private volatile boolean lagging;
@@ -123,20 +126,30 @@ final class WatchStream {
     return outgoing.size() == 1;
   }
 
+  /// What to run when the next flush has been written.
+  void setReceipt(Runnable next) {
+    receipt = next;
+  }
+
   /// What a flush hands over.
-  record Parcel(WatchStream stream, List<WatchResponse> responses, long bytes) {
+  record Parcel(
+      WatchStream stream, List<WatchResponse> responses, long bytes, @Nullable Runnable receipt) {
     /// On the stream's event loop; true if the hub should look at the stream again.
     boolean write() {
       for (WatchResponse response : responses) {
         stream.client.send(response);
       }
       stream.pendingBytes.addAndGet(-bytes);
+      if (receipt != null) {
+        receipt.run();
+      }
       return stream.lagging && stream.client.isReady();
     }
   }
 
   Parcel takeOutgoing() {
-    var parcel = new Parcel(this, outgoing, outgoingBytes);
+    var parcel = new Parcel(this, outgoing, outgoingBytes, receipt);
+    receipt = null;
     pendingBytes.addAndGet(outgoingBytes);
     outgoing = new ArrayList<>();
     outgoingBytes = 0;

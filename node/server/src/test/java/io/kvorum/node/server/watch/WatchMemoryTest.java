@@ -1,0 +1,70 @@
+package io.kvorum.node.server.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.proto.etcd.WatchResponse;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/// What waits for the hub or for an event loop is bounded, however slow these are.
+final class WatchMemoryTest {
+  private final HandDrivenHub hand = new HandDrivenHub();
+
+  @Test
+  void wishesThatWait_countAsWatchers_untilTheHubHasSeenThem() {
+    var gone = hand.new Client();
+    hand.hub.closed(gone.stream);
+    String key = "k".repeat(1 << 20);
+    for (int i = 0; i < 32; i++) {
+      gone.watch(key, "", 0);
+    }
+    var client = hand.new Client();
+
+    client.watch(key, "", 0);
+    hand.settle();
+    client.watch(key, "", 0);
+    hand.settle();
+
+    assertThat(client.responses)
+        .extracting(WatchResponse::getCancelReason)
+        .containsExactly(WatchHub.NO_MEMORY, "");
+  }
+
+  @Test
+  void receipt_comesOnce_afterTheAnswers() {
+    var client = hand.new Client();
+    var answersAtReceipt = new ArrayList<Integer>();
+
+    client.watch("a", "", 0);
+    hand.hub.afterAnswers(client.stream, () -> answersAtReceipt.add(client.responses.size()));
+    hand.settle();
+    hand.put("a");
+    hand.settle();
+
+    assertThat(answersAtReceipt).containsExactly(1);
+  }
+
+  @Test
+  void closedStream_keepsNoKeys_andDelaysNobody() {
+    var gone = hand.new Client();
+    gone.watch("a", "", 0);
+    hand.hub.closed(gone.stream);
+    hand.settle();
+    var client = hand.new Client();
+    var response = List.of(WatchResponse.getDefaultInstance());
+    var loop = new EmbeddedChannel();
+    loop.freezeTime();
+
+    new Delivery(loop.eventLoop(), _ -> {}, () -> true)
+        .send(
+            List.of(
+                new WatchStream.Parcel(gone.stream, response, 1 << 30, null),
+                new WatchStream.Parcel(client.stream, response, 0, null)));
+    loop.runPendingTasks();
+
+    assertThat(gone.stream.watchers()).isEmpty();
+    assertThat(client.responses).hasSize(1);
+  }
+}
