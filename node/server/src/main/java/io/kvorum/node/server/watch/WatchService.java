@@ -26,8 +26,10 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
   /// events to leave in large writes.
   private static final int READY_BYTES = 256 << 10;
 
-  /// So many requests of a stream may wait for the hub.
-  private static final int REQUESTS_AHEAD = 64;
+  /// So much of a stream's requests may wait for the hub, and what each counts beside its bytes.
+  private static final int AHEAD_BYTES = 64 << 10;
+
+  private static final int REQUEST_BYTES = 1 << 10;
 
   private final WatchHub hub;
   private final Backend backend;
@@ -70,7 +72,7 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
     private Runnable unregister = () -> {};
     private boolean ended;
     private boolean requestHeldBack;
-    private long requests;
+    private long aheadBytes;
 
     Connection(WatchHub hub, Backend backend, ServerCallStreamObserver<WatchResponse> call) {
       this.hub = hub;
@@ -116,7 +118,9 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
         case PROGRESS_REQUEST -> hub.progress(stream);
         case REQUESTUNION_NOT_SET -> {}
       }
-      if (++requests % REQUESTS_AHEAD == 0) {
+      aheadBytes += REQUEST_BYTES + request.getSerializedSize();
+      if (aheadBytes >= AHEAD_BYTES) {
+        aheadBytes = 0;
         hub.afterAnswers(stream, this::askForNext);
       } else {
         askForNext();
