@@ -31,7 +31,9 @@ public final class Logs {
       List.of(
           "io.grpc.netty.NettyServerHandler",
           "io.grpc.netty.NettyServerStream",
-          "io.grpc.internal.AbstractServerStream");
+          "io.grpc.internal.AbstractServerStream",
+          // Of every look-up that fails. Who dials tells it once.
+          "io.grpc.internal.ManagedChannelImpl");
 
   private static final String JOURNAL = "systemd/journal";
   private static final String JOURNAL_SOCKET = "/run/systemd/journal/socket";

@@ -50,6 +50,7 @@ final class PeerLane {
   private long pauseMillis = FIRST_PAUSE_MILLIS;
   private long patienceMillis = FIRST_PATIENCE_MILLIS;
   private long queuedBytes;
+  private boolean hurried;
   private boolean closed;
 
   /// What may wait at most, and how much a connection takes before it is not ready.
@@ -91,17 +92,25 @@ final class PeerLane {
     this.owner = owner;
   }
 
-  /// Opens the stream, or hurries one that is under way: the member may have come back at another
-  /// address, so its name is looked up again.
-  void open() {
-    if (channel != null && !isOpen()) {
-      channel.resetConnectBackoff();
+  /// The member has called, perhaps from another address: an attempt that may hang at the old one
+  /// is given up. Only once, for on a slow machine attempts do need their time.
+  void hurry() {
+    if (!isOpen() && !hurried && patienceMillis > FIRST_PATIENCE_MILLIS) {
+      hurried = true;
+      patienceMillis = FIRST_PATIENCE_MILLIS;
+      discardChannel();
     }
+    pauseMillis = FIRST_PAUSE_MILLIS;
+    open();
+  }
+
+  /// Opens the stream, unless that is done or under way.
+  void open() {
     if (closed || attempt != null) {
       return;
     }
     if (channel == null) {
-      channel = channels.apply(urls.get(urlIndex % urls.size()));
+      channel = channels.apply(urls.get(urlIndex));
     }
     ClientCall<Parcel, Welcome> call =
         channel.newCall(
@@ -225,8 +234,9 @@ final class PeerLane {
     boolean wasOpen = ended.welcome != null;
     owner.broke(wasOpen, status, PeerHeaders.readRefusal(trailers));
     pauseMillis = wasOpen ? FIRST_PAUSE_MILLIS : Math.min(2 * pauseMillis, LAST_PAUSE_MILLIS);
-    if (!wasOpen && urls.size() > 1) {
-      urlIndex++;
+    // A channel that could not connect fails the next call untried; a new one looks the name up.
+    if (!wasOpen && (urls.size() > 1 || status.getCode() == Status.Code.UNAVAILABLE)) {
+      urlIndex = (urlIndex + 1) % urls.size();
       discardChannel();
     }
     var _ = loop.schedule(this::open, pauseMillis, TimeUnit.MILLISECONDS);
@@ -247,6 +257,7 @@ final class PeerLane {
     public void onMessage(Welcome message) {
       if (welcome == null && attempt == this) {
         welcome = message;
+        hurried = false;
         pauseMillis = FIRST_PAUSE_MILLIS;
         patienceMillis = FIRST_PATIENCE_MILLIS;
         owner.opened();

@@ -27,6 +27,7 @@ final class PeerLink {
   private static final long SILENCE_NANOS = 5_000_000_000L;
 
   private final SparseLog refusals = new SparseLog(LOG);
+  private final SparseLog failures = new SparseLog(LOG);
   private final MemberId peer;
   private final Owner owner;
   private final PeerLane control;
@@ -35,6 +36,9 @@ final class PeerLink {
   private long openedNanos;
   private long heardNanos;
   private boolean announced;
+
+  /// Why the member could not be reached, as it was logged last.
+  private String toldFailure = "";
 
   /// The last heartbeat that was sent, and when; 0 nanos when it is answered.
   private long askedRound;
@@ -79,6 +83,12 @@ final class PeerLink {
   void open() {
     control.open();
     bulk.open();
+  }
+
+  /// The member has called this one, so it can be reached.
+  void hurry() {
+    control.hurry();
+    bulk.hurry();
   }
 
   List<URI> urls() {
@@ -155,6 +165,16 @@ final class PeerLink {
     }
   }
 
+  private void tellOnce(Status status) {
+    String failure =
+        String.valueOf(
+            status.getCause() == null ? status.getDescription() : status.getCause().getMessage());
+    if (!failure.equals(toldFailure)) {
+      toldFailure = failure;
+      failures.warn("cannot reach member " + peer + ": " + failure);
+    }
+  }
+
   /// What becomes of one of the lanes. The member counts as connected while both stand: what is
   /// sent on a lane that does not is lost.
   private final class LaneOwner implements PeerLane.Owner {
@@ -170,6 +190,7 @@ final class PeerLink {
       if (!announced && control.isOpen() && bulk.isOpen()) {
         openedNanos = System.nanoTime();
         announced = true;
+        toldFailure = "";
         LOG.info("connected to member {}", peer);
         owner.connected(peer, control.keepsTerms() && bulk.keepsTerms());
       }
@@ -181,6 +202,8 @@ final class PeerLink {
         owner.removedSays(peer);
       } else if (refusal != null && tellsRefusals) {
         refusals.warn("member " + peer + " refuses this one: " + status.getDescription());
+      } else if (tellsRefusals && !wasOpen) {
+        tellOnce(status);
       }
       if (announced) {
         LOG.warn("lost the connection to member {}: {}", peer, status.getDescription());

@@ -154,7 +154,7 @@ public final class PeerTransport implements Outbox {
       }
       link(sender.from(), sender.urls());
     } else {
-      known.open();
+      known.hurry();
     }
     heard(sender.from(), 0);
   }
