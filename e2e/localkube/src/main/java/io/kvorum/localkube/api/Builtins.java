@@ -54,6 +54,7 @@ final class Builtins {
         .fields("spec.clusterIP", "spec.type")
         .add();
     namespaced("", "PersistentVolumeClaim", "persistentvolumeclaims", "pvc").sub("status").add();
+    namespaced("", "ResourceQuota", "resourcequotas", "quota").sub("status").add();
     namespaced("", "ConfigMap", "configmaps", "cm").add();
     namespaced("", "Secret", "secrets").fields("type").add();
     namespaced("", "ServiceAccount", "serviceaccounts", "sa").sub("token").add();

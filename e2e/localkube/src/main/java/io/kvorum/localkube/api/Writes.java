@@ -72,6 +72,7 @@ final class Writes {
     Defaulting.fill(object, type.schema());
     kind.prepareCreate(object);
     Validator.check(object, null, type, kind);
+    Quotas.admit(store, type, object);
     if (applied == null) {
       ManagedFields.recordUpdate(null, object, type.schema(), manager(type, "", options));
     }
@@ -284,6 +285,9 @@ final class Writes {
       return Optional.of(before);
     }
     Validator.check(after, before, type, target.subresource().isEmpty() ? kind : KindRules.NONE);
+    if (target.subresource().isEmpty()) {
+      Quotas.admit(store, type, after);
+    }
     if (options.dryRun()) {
       return Optional.of(after);
     }

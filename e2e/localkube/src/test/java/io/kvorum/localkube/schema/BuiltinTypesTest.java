@@ -13,6 +13,7 @@ import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.api.model.ResourceQuota;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.ServiceAccount;
@@ -80,6 +81,7 @@ final class BuiltinTypesTest {
           EndpointSlice.class,
           io.fabric8.kubernetes.api.model.events.v1.Event.class,
           NetworkPolicy.class,
+          ResourceQuota.class,
           Eviction.class,
           PodDisruptionBudget.class,
           ClusterRole.class,
