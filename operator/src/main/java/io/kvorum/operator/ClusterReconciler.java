@@ -1,5 +1,6 @@
 package io.kvorum.operator;
 
+import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
@@ -21,6 +22,7 @@ import io.kvorum.operator.observe.Applied;
 import io.kvorum.operator.observe.Observer;
 import io.kvorum.operator.observe.Sight;
 import io.kvorum.operator.plan.Decision;
+import io.kvorum.operator.plan.Latches;
 import io.kvorum.operator.plan.Observed;
 import io.kvorum.operator.plan.Planner;
 import io.kvorum.operator.plan.Step;
@@ -34,8 +36,10 @@ import java.net.HttpURLConnection;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,10 +56,15 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterReconciler.class);
 
   /// After a write there is more to do.
-  private static final Duration AFTER_A_WRITE = Duration.ofMillis(10);
+  private static final Duration AFTER_A_WRITE = Duration.ofMillis(1);
 
   /// What is waited for is seen soon after it comes.
   private static final Duration WHILE_WAITING = Duration.ofMillis(500);
+
+  /// A member on a node that has its image is up within seconds, and sends no event then.
+  private static final Duration WHILE_STARTING = Duration.ofMillis(100);
+
+  private static final Duration QUICK_START = Duration.ofSeconds(5);
 
   /// The store refuses changes for some seconds after others, by design.
   private static final Duration AFTER_A_REFUSAL = Duration.ofSeconds(1);
@@ -79,6 +88,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
   private final Map<ResourceID, Refusals> refusals = new ConcurrentHashMap<>();
 
   private final Map<ResourceID, Bundles> bundles = new ConcurrentHashMap<>();
+  private final Map<ResourceID, Settings> lastSettings = new ConcurrentHashMap<>();
   private final Renewals renewals;
 
   ClusterReconciler(KubernetesClient client, Stores stores, Options options) {
@@ -99,6 +109,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
 
   @Override
   public UpdateControl<StoreCluster> reconcile(StoreCluster cached, Context<StoreCluster> context) {
+    renewals.takeOver(() -> context.getPrimaryCache().list());
     ResourceID id = ResourceID.fromResource(cached);
     StoreCluster cluster = newest(id, cached);
     String namespace = cluster.getMetadata().getNamespace();
@@ -107,6 +118,9 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
       forget(id);
       if (!context.isPrimaryResourceDeleted() && cluster.hasFinalizer(Labels.FINALIZER)) {
         ownership.letGo(settings);
+      } else if (!cluster.isMarkedForDeletion() && !context.isPrimaryResourceFinalStateUnknown()) {
+        // A deletion that orphans would have marked it.
+        ownership.sendAfter(settings);
       }
       return UpdateControl.noUpdate();
     }
@@ -115,7 +129,8 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
     List<Pod> pods = informers.pods(namespace, id.getName());
     Encryption encryption =
         bundles.computeIfAbsent(id, _ -> new Bundles(client)).keep(settings, pods, clock.instant());
-    settings = settings.trusting(encryption.authorities());
+    settings =
+        lastSettings.merge(id, settings.trusting(encryption.authorities()), Settings::orIfChanged);
     Sight sight = observer.observe(cluster, settings, encryption, refused.at(clock.instant()));
     Decision decision = decide(id, settings, sight.observed());
     Step step = decision.step();
@@ -129,11 +144,37 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
         Report.of(settings, sight, taken, cluster.getMetadata().getGeneration(), before);
     log(id, step, outcome);
     events.tell(cluster, step, outcome);
-    boolean saved = status.equals(before) || save(id, cluster, status);
+    // After a write the next pass follows at once, and tells the details.
+    boolean canWait =
+        outcome instanceof Outcome.Made && before != null && gist(status).equals(gist(before));
+    boolean saved = canWait || status.equals(before) || save(id, cluster, status);
     if (saved) {
       events.warn(cluster, status);
     }
-    return UpdateControl.<StoreCluster>noUpdate().rescheduleAfter(pause(step, outcome, saved));
+    return UpdateControl.<StoreCluster>noUpdate()
+        .rescheduleAfter(
+            isStarting(sight.observed(), step) ? WHILE_STARTING : pause(step, outcome, saved));
+  }
+
+  /// What people and programs act on.
+  private static List<?> gist(StoreClusterStatus status) {
+    return Arrays.asList(
+        status.observedGeneration(),
+        status.phase(),
+        status.verdict(),
+        status.readyReplicas(),
+        status.votingMembers(),
+        status.tlsDefaults(),
+        Objects.requireNonNullElse(status.conditions(), List.<Condition>of()).stream()
+            .map(each -> each.getStatus() + each.getReason())
+            .toList());
+  }
+
+  private static boolean isStarting(Observed observed, Step step) {
+    Latches.Operation operation = observed.latches().operation();
+    return step instanceof Step.Wait
+        && operation != null
+        && Duration.between(operation.startedAt(), observed.now()).abs().compareTo(QUICK_START) < 0;
   }
 
   private Decision decide(ResourceID id, Settings settings, Observed observed) {
@@ -148,6 +189,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
     logged.remove(id);
     refusals.remove(id);
     bundles.remove(id);
+    lastSettings.remove(id);
   }
 
   private static Report.Taken taken(Decision decision, Outcome outcome) {

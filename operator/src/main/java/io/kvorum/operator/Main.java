@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.security.Security;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -84,12 +85,8 @@ public final class Main {
   private static void run(Options options) throws IOException {
     org.slf4j.bridge.SLF4JBridgeHandler.removeHandlersForRootLogger();
     org.slf4j.bridge.SLF4JBridgeHandler.install();
-    var stores = new Stores();
-    KubernetesClient client = client();
-    var operator = new Operator(overrider -> configure(overrider, client, options));
-    operator.register(
-        new ClusterReconciler(client, stores, options), overrider -> configure(overrider, options));
-    var started = new java.util.concurrent.atomic.AtomicBoolean();
+    Operator operator = operator(client(), new Stores(), options);
+    var started = new AtomicBoolean();
     var health = new HealthServer(options, () -> !started.get() || isAlive(operator), started::get);
     operator.installShutdownHook(SHUTDOWN_LIMIT);
     operator.start();
@@ -99,6 +96,14 @@ public final class Main {
         options.identity(),
         health.port(),
         options.namespaces().isEmpty() ? "all" : String.join(", ", options.namespaces()));
+  }
+
+  /// The operator as it runs, not started yet.
+  static Operator operator(KubernetesClient client, Stores stores, Options options) {
+    var operator = new Operator(overrider -> configure(overrider, client, options));
+    operator.register(
+        new ClusterReconciler(client, stores, options), overrider -> configure(overrider, options));
+    return operator;
   }
 
   private static KubernetesClient client() {

@@ -1,10 +1,14 @@
 package io.kvorum.operator;
 
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.operator.observe.StatusText;
 import io.kvorum.operator.plan.Latches;
 import io.kvorum.operator.plan.Step;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The clusters whose members are being renewed: only so many at a time, so that what is wrong with
@@ -13,9 +17,21 @@ final class Renewals {
 
   private final int most;
   private final Set<ResourceID> underWay = new HashSet<>();
+  private boolean takenOver;
 
   Renewals(int most) {
     this.most = most;
+  }
+
+  /// Counts what the operator before this one began, at the first call.
+  synchronized void takeOver(Supplier<Stream<StoreCluster>> clusters) {
+    if (!takenOver) {
+      takenOver = true;
+      clusters
+          .get()
+          .filter(cluster -> isRenewal(StatusText.latches(cluster.getStatus()).operation()))
+          .forEach(cluster -> underWay.add(ResourceID.fromResource(cluster)));
+    }
   }
 
   /// The step, or a wait if it would begin one too many. A paused cluster holds up nobody.

@@ -2,10 +2,13 @@ package io.kvorum.operator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.client.utils.Serialization;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
+import io.kvorum.crds.StoreCluster;
 import io.kvorum.operator.plan.Latches;
 import io.kvorum.operator.plan.Step;
 import java.time.Instant;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class RenewalsTest {
@@ -40,6 +43,21 @@ final class RenewalsTest {
     var renewals = new Renewals(1);
     renewals.admit(OTHER, Latches.NONE, BEGIN);
     assertThat(renewals.admit(ONE, RENEWS, REPAIR)).isEqualTo(REPAIR);
+  }
+
+  @Test
+  void renewalOfTheOperatorBefore_counts_beforeItsClusterIsLookedAt() {
+    var renewals = new Renewals(1);
+    renewals.takeOver(() ->
+        Stream.of(
+            Serialization.unmarshal(
+                """
+                metadata: {name: one, namespace: default}
+                status: {operation: {kind: UpdateMember, target: one-1, startedAt: "2026-01-01T00:00:00Z"}}
+                """,
+                StoreCluster.class)));
+
+    assertThat(renewals.admit(OTHER, Latches.NONE, BEGIN)).isInstanceOf(Step.Wait.class);
   }
 
   @Test

@@ -38,7 +38,8 @@ public final class Events {
   public void tell(StoreCluster cluster, Step step, Outcome outcome) {
     String reason = reason(step);
     if (!reason.isEmpty() && outcome instanceof Outcome.Made) {
-      write(event(cluster, "Normal", reason, member(step) + ": " + step.reason()));
+      String subject = member(step).isEmpty() ? "" : member(step) + ": ";
+      write(event(cluster, "Normal", reason, subject + step.reason()));
     }
   }
 
@@ -130,7 +131,7 @@ public final class Events {
       case Step.GrowVolume s -> s.member();
       case Step.AddLearner s -> s.member();
       case Step.Promote s -> s.member();
-      case Step.MoveLeader s -> s.from();
+      case Step.MoveLeader _ -> "";
       case Step.RemoveMember s -> s.member();
       case Step.UpdatePeerUrl s -> s.member();
       case Step.CreateRecord s -> s.member();

@@ -72,6 +72,14 @@ public final class Ownership {
     letDeletionWait(settings, false);
   }
 
+  /// For a cluster that went at once, before it had the finalizer that its spec asked for.
+  /// Kubernetes collects the volumes whose owner is gone.
+  public void sendAfter(Settings settings) {
+    if (!settings.keepsVolumesOfDeletedCluster()) {
+      unmarked(settings).forEach(volume -> claim(settings, volume));
+    }
+  }
+
   /// Whoever deletes a cluster and orphans its objects has Kubernetes take the owners away, under a
   /// finalizer for that time. What is unclear counts as orphaned.
   private boolean takesItsObjectsAlong(Settings settings) {

@@ -1,6 +1,9 @@
 package io.kvorum.operator.observe;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -10,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /// nothing if nothing is wrong.
 public final class Applied {
 
-  private record Version(HasMetadata wanted, String uid, String resourceVersion) {}
+  private record Version(HasMetadata wanted, String uid, Object content) {}
 
   private final Map<String, Version> versions = new ConcurrentHashMap<>();
 
@@ -24,8 +27,14 @@ public final class Applied {
   }
 
   private static Version version(HasMetadata wanted, HasMetadata there) {
+    ObjectMeta metadata = there.getMetadata();
+    // A budget's status changes with every Pod. Its generation counts changes of the spec alone.
     return new Version(
-        wanted, there.getMetadata().getUid(), there.getMetadata().getResourceVersion());
+        wanted,
+        metadata.getUid(),
+        there instanceof PodDisruptionBudget && metadata.getGeneration() != null
+            ? List.of(metadata.getGeneration(), metadata.getLabels(), metadata.getOwnerReferences())
+            : metadata.getResourceVersion());
   }
 
   private static String key(HasMetadata object) {

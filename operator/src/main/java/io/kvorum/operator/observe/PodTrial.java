@@ -37,7 +37,7 @@ final class PodTrial {
   /// What an admission webhook is said to do that cannot be asked without consequences.
   private static final String NO_DRY_RUN = "does not support dry run";
 
-  private record Answer(String template, String refusal, Instant until) {}
+  private record Answer(String template, String refusal, Instant at) {}
 
   private final KubernetesClient client;
   private final Map<String, Answer> answers = new ConcurrentHashMap<>();
@@ -66,9 +66,11 @@ final class PodTrial {
       return "";
     }
     Answer known = answers.get(settings.uid());
-    if (known == null || !known.template().equals(template) || !now.isBefore(known.until())) {
+    if (known == null
+        || !known.template().equals(template)
+        || Duration.between(known.at(), now).abs().compareTo(GOOD_FOR) >= 0) {
 
-      known = new Answer(template, ask(settings, desired, older), now.plus(GOOD_FOR));
+      known = new Answer(template, ask(settings, desired, older), now);
       answers.put(settings.uid(), known);
     }
     return known.refusal();

@@ -49,7 +49,7 @@ final class Bootstrap {
     if (seed.record().volumeUid() == null) {
       return s.createVolume(seed.name());
     }
-    if (!Repairs.dataIsThere(seed)) {
+    if (!Copies.dataIsThere(seed)) {
       return startAgain(s, seed);
     }
     return switch (seed.pod()) {

@@ -65,6 +65,14 @@ public final class Copies {
     return member.volume() instanceof Reading.Known<VolumeState>(VolumeState.Foreign _);
   }
 
+  /// Whether the volume the member is known by is there for a Pod.
+  public static boolean dataIsThere(Member member) {
+    return member.volume() instanceof Reading.Known<VolumeState>(VolumeState.Present volume)
+        && !volume.terminating()
+        && !volume.lost()
+        && volume.uid().equals(member.record().volumeUid());
+  }
+
   /// Whether a member's volume lives only as long as its Pod.
   public static boolean isDoomed(Member member) {
     return member.volume() instanceof Reading.Known<VolumeState>(VolumeState claim)

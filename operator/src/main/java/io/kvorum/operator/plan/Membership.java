@@ -24,7 +24,7 @@ final class Membership {
     }
     Seat victim = victim(s, own);
     String reason =
-        "%d members and %d wanted".formatted(own.size(), s.size())
+        count(s)
             + (victim.well() ? "" : "; " + s.verdict(victim).why())
             + (isLeaving(s, victim) ? "; its volume is being deleted" : "");
     return Optional.of(remove(s, victim, reason));
@@ -219,16 +219,24 @@ final class Membership {
     if (s.diagnosis().of(learner) instanceof Verdict.DataGone(String why)) {
       return why;
     }
-    Instant limit = learner.createdAt().plus(LEARNER_START_LIMIT);
+    // By the operator's own clock where possible: that of the API server may differ.
+    Instant limit =
+        s.operation()
+            .filter(_ -> isBroughtIn(s, learner.name()))
+            .map(Latches.Operation::startedAt)
+            .orElse(learner.createdAt())
+            .plus(LEARNER_START_LIMIT);
     boolean late = !learner.answers() && !s.observed().now().isBefore(limit);
     return late ? "it did not start in " + LEARNER_START_LIMIT.toMinutes() + " minutes" : "";
   }
 
   /// Runs within the operation that brings the member in, be it for growth or for a replacement.
   private static Step joining(Situation s, String name, String reason, Step step) {
-    boolean underWay =
-        s.operationIs(Kind.ADD_MEMBER, name) || s.operationIs(Kind.REPLACE_MEMBER, name);
-    return underWay ? step : s.begin(Kind.ADD_MEMBER, name, reason);
+    return isBroughtIn(s, name) ? step : s.begin(Kind.ADD_MEMBER, name, reason);
+  }
+
+  private static boolean isBroughtIn(Situation s, String name) {
+    return s.operationIs(Kind.ADD_MEMBER, name) || s.operationIs(Kind.REPLACE_MEMBER, name);
   }
 
   /// Nothing new is begun while a voter is not well, for whatever reason.
@@ -267,17 +275,22 @@ final class Membership {
   private static boolean hasLostVolume(Member member) {
     return member.record().volumeUid() != null
         && member.volume() instanceof Reading.Known<VolumeState>
-        && !Repairs.dataIsThere(member);
+        && !Copies.dataIsThere(member);
   }
 
   private static Step announce(Situation s, String name) {
     return new Step.AddLearner(name, s.naming().peerUrl(name, s.schemeInUse()), whyAdd(s));
   }
 
+  private static String count(Situation s) {
+    int members = s.ownVoters().size();
+    return "%d %s and %d wanted".formatted(members, members == 1 ? "member" : "members", s.size());
+  }
+
   private static String whyAdd(Situation s) {
     return s.leaving()
         .map(seat -> "takes the place of %s, whose volume is being deleted".formatted(seat.name()))
-        .orElseGet(() -> "%d members and %d wanted".formatted(s.ownVoters().size(), s.size()));
+        .orElseGet(() -> count(s));
   }
 
   private static Step begin(Situation s, Latches latches, Kind kind, String reason) {

@@ -39,7 +39,7 @@ public record Naming(String cluster, String namespace) {
 
   /// Whether the peer URL is one this operator gave to the member, under either scheme.
   public boolean isPeerUrlOf(String member, String url) {
-    return url.equals(peerUrl(member, Scheme.HTTP)) || url.equals(peerUrl(member, Scheme.HTTPS));
+    return url.contains(member) && url.equals(peerUrl(member, Scheme.of(url)));
   }
 
   /// The serial of a member's name, if it is a name of this cluster's members.

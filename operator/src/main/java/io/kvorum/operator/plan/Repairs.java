@@ -73,7 +73,7 @@ final class Repairs {
   private static Optional<Step> mendPod(Situation s, Member member) {
     return switch (member.pod()) {
       case PodState.Absent() ->
-          dataIsThere(member)
+          Copies.dataIsThere(member)
               ? Optional.of(createPod(s, member, Step.StartsAs.EXISTING, "it has no Pod"))
               : Optional.empty();
       case PodState.Present pod -> mendPod(s, member, pod);
@@ -92,7 +92,7 @@ final class Repairs {
       return delete(member, pod, "it does not run, and there is a newer template to try");
     }
     if (listensOtherwise(s, member, pod)) {
-      return delete(member, pod, "its peer URL has changed, and it listens as before");
+      return Optional.of(reconnect(s, member, pod));
     }
     Seat seat = s.seatOf(member);
     if (down && seat != null && cannotJoin(s, seat, pod)) {
@@ -106,6 +106,21 @@ final class Repairs {
     return Optional.empty();
   }
 
+  /// A Pod whose volume would go with it stays, so its URL is taken back until it has a successor.
+  private static Step reconnect(Situation s, Member member, PodState.Present pod) {
+    Seat seat = s.seatOf(member);
+    return seat != null
+            && !seat.listed().learner()
+            && Copies.isDoomed(member)
+            && s.schemeOf(member) == Scheme.HTTPS
+        ? new Step.UpdatePeerUrl(
+            member.name(),
+            seat.listed().id(),
+            s.naming().peerUrl(member.name(), Scheme.HTTP),
+            "its volume is being deleted, so it can't be restarted for TLS")
+        : Copies.withoutPod(member, pod, "its peer URL has changed, and it listens as before");
+  }
+
   /// Whether the others dial it in vain. A Pod listens as its URL was when it was made.
   private static boolean listensOtherwise(Situation s, Member member, PodState.Present pod) {
     Scheme before = s.schemeOf(member) == Scheme.HTTPS ? Scheme.HTTP : Scheme.HTTPS;
@@ -113,22 +128,19 @@ final class Repairs {
   }
 
   /// Who joins must name exactly the members that are there; who once joined is not asked again.
+  /// But one that was wiped learns that only from the others, and those it knows may all have left.
   private static boolean cannotJoin(Situation s, Seat seat, PodState.Present pod) {
     Set<String> listed =
         s.seats().stream().map(other -> other.listed().peerUrl()).collect(Collectors.toSet());
-    return seat.listed().name().isEmpty() && !pod.initialPeerUrls().equals(listed);
+    boolean givesUp =
+        pod.exitCode().orElse(0) == 1
+            && s.observed().refused().pod().isEmpty()
+            && pod.node() == PodState.NodeState.READY;
+    return (seat.listed().name().isEmpty() || givesUp) && !pod.initialPeerUrls().equals(listed);
   }
 
   private static Optional<Step> delete(Member member, PodState.Present pod, String reason) {
     return Optional.of(Copies.withoutPod(member, pod, reason));
-  }
-
-  /// Whether the volume the member is known by is there for a Pod.
-  static boolean dataIsThere(Member member) {
-    return member.volume() instanceof Reading.Known<VolumeState>(VolumeState.Present volume)
-        && !volume.terminating()
-        && !volume.lost()
-        && volume.uid().equals(member.record().volumeUid());
   }
 
   /// The list it starts with is rendered anew for every Pod: an old one names members that left.

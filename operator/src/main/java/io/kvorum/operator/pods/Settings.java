@@ -110,6 +110,17 @@ public final class Settings {
         && !Objects.equals(status.observedGeneration(), cluster.getMetadata().getGeneration());
   }
 
+  /// These while the next ones say the same: what was derived from them is kept.
+  public Settings orIfChanged(Settings next) {
+    return naming.equals(next.naming)
+            && uid.equals(next.uid)
+            && spec.equals(next.spec)
+            && tlsDefaults == next.tlsDefaults
+            && trust.equals(next.trust)
+        ? this
+        : next;
+  }
+
   /// The same, with what identifies the authorities that members are given now.
   public Settings trusting(String authorities) {
     return new Settings(naming, uid, spec, tlsDefaults, authorities);

@@ -52,6 +52,9 @@ public final class Report {
   /// A Pod that has not started by then has a reason.
   private static final Duration START_LIMIT = Duration.ofSeconds(45);
 
+  /// The time for a Pod to end, and for the next to start.
+  private static final Duration RESTART_LIMIT = Duration.ofMinutes(2);
+
   /// Troubles that no waiting mends.
   private static final Set<String> STALLING =
       Set.of("Unschedulable", "ImagePull", "Configuration", "OutOfMemory", "Sidecar");
@@ -77,6 +80,7 @@ public final class Report {
   private final @Nullable StoreClusterStatus previous;
   private final List<Listed> list;
   private final boolean listKnown;
+  private final int wellVoters;
 
   private Report(
       Settings settings, Sight sight, Taken taken, @Nullable StoreClusterStatus previous) {
@@ -91,6 +95,10 @@ public final class Report {
     this.list =
         observed.membership() instanceof Reading.Known<List<Listed>>(var known) ? known : List.of();
     this.listKnown = observed.membership() instanceof Reading.Known<List<Listed>>;
+    this.wellVoters =
+        (int)
+            (observed.members().stream().filter(this::isWellVoter).count()
+                + list.stream().filter(this::isWellForeigner).count());
   }
 
   /// `generation` is that of the spec the step was decided on.
@@ -108,7 +116,7 @@ public final class Report {
         generation,
         phase(),
         observed.members().size(),
-        wellVoters(),
+        wellVoters,
         listKnown ? voters() : kept(previous == null ? null : previous.votingMembers()),
         listKnown ? voters() / 2 + 1 : kept(previous == null ? null : previous.quorum()),
         Labels.CLUSTER + "=" + settings.naming().cluster(),
@@ -125,7 +133,7 @@ public final class Report {
         alarms(),
         conditions(generation),
         verdict(),
-        quorumWell() ? Integer.valueOf(wellVoters() - (voters() / 2 + 1)) : null,
+        quorumWell() ? Integer.valueOf(wellVoters - (voters() / 2 + 1)) : null,
         settings.tlsDefaults());
   }
 
@@ -161,11 +169,6 @@ public final class Report {
     return (int) list.stream().filter(l -> !l.learner()).count();
   }
 
-  private int wellVoters() {
-    return (int) observed.members().stream().filter(this::isWellVoter).count()
-        + (int) list.stream().filter(this::isWellForeigner).count();
-  }
-
   private boolean isWellForeigner(Listed entry) {
     return memberOf(entry) == null
         && !entry.learner()
@@ -182,8 +185,15 @@ public final class Report {
         .orElse(null);
   }
 
+  /// One that was removed a moment ago still answers as a voter.
   private boolean isWellVoter(Member member) {
-    return member.health() instanceof Health.Up up && !up.learner() && !up.leaderId().isEmpty();
+    return member.health() instanceof Health.Up up
+        && !up.learner()
+        && !up.leaderId().isEmpty()
+        && (!listKnown
+            || list.stream()
+                .anyMatch(
+                    entry -> entry.id().equals(up.memberId()) && member.equals(memberOf(entry))));
   }
 
   /// Whether the store may well serve, and only the operator does not see it: Kubernetes finds a
@@ -198,7 +208,7 @@ public final class Report {
   }
 
   private boolean quorumWell() {
-    return listKnown && voters() > 0 && wellVoters() >= voters() / 2 + 1;
+    return listKnown && voters() > 0 && wellVoters >= voters() / 2 + 1;
   }
 
   private @Nullable String leader() {
@@ -289,7 +299,7 @@ public final class Report {
         case UPDATE_MEMBER -> "Updating";
       };
     }
-    if (troubles().findAny().isPresent() || wellVoters() < voters()) {
+    if (troubles().findAny().isPresent() || wellVoters < voters()) {
       return "Repairing";
     }
     return ownVoters() == settings.replicas() ? "Running" : "Scaling";
@@ -327,12 +337,15 @@ public final class Report {
     return notReady()
         .map(trouble -> isNot("Ready", trouble.reason(), trouble.message()))
         .orElseGet(() ->
-            is("Ready", "AsDesired", "%d of %d members serve".formatted(wellVoters(), voters())));
+            is("Ready", "AsDesired", "%d of %d members serve".formatted(wellVoters, voters())));
   }
 
   private Optional<Trouble> notReady() {
     if (settings.replicas() == 0) {
       return Optional.of(new Trouble("Hibernated", "spec.replicas is 0"));
+    }
+    if (isOutOfReach()) {
+      return Optional.of(new Trouble("Unreachable", whatIsWrong().orElse(whyOutOfReach())));
     }
     if (!quorumWell()) {
       return Optional.of(
@@ -343,7 +356,10 @@ public final class Report {
     if (stall.isPresent()) {
       return stall;
     }
-    boolean whole = wellVoters() == voters() && ownVoters() == settings.replicas();
+    if (!alarms().isEmpty()) {
+      return Optional.of(new Trouble("Alarm", String.join("; ", alarms())));
+    }
+    boolean whole = wellVoters == voters() && ownVoters() == settings.replicas();
     if (whole && latches.operation() == null && !behind().isEmpty()) {
       return Optional.of(new Trouble("OlderTemplate", upToDate().getMessage()));
     }
@@ -388,7 +404,19 @@ public final class Report {
   private Optional<Trouble> stall() {
     return refusal()
         .or(this::volumesOfAnother)
+        .or(this::noSpace)
         .or(() -> troubles().filter(trouble -> STALLING.contains(trouble.reason())).findFirst());
+  }
+
+  private Optional<Trouble> noSpace() {
+    return alarms().stream()
+        .filter(alarm -> alarm.contains("NOSPACE"))
+        .findFirst()
+        .map(_ ->
+            new Trouble(
+                "NoSpace",
+                "the store is full and refuses writes; compact it or raise spec.config.quotaBackendBytes,"
+                    + " then run etcdctl alarm disarm"));
   }
 
   /// What Kubernetes does not take.
@@ -428,13 +456,13 @@ public final class Report {
           "%d of %d voters are needed".formatted(voters() / 2 + 1, voters()));
     }
     if (isOutOfReach()) {
-      return condition("QuorumHealthy", "Unknown", "Unreachable", whyUnreachable());
+      return condition("QuorumHealthy", "Unknown", "Unreachable", whyOutOfReach());
     }
     return listKnown
         ? isNot(
             "QuorumHealthy",
             "TooFewVoters",
-            "%d of %d voters are well".formatted(wellVoters(), voters()))
+            "%d of %d voters are well".formatted(wellVoters, voters()))
         : isNot("QuorumHealthy", "NoAnswer", whyUnknown());
   }
 
@@ -464,7 +492,7 @@ public final class Report {
           "not every voter runs on a node with the label " + PodTemplate.ZONE);
     }
     var fullest = Collections.max(zones.entrySet(), Map.Entry.comparingByValue());
-    return wellVoters() - fullest.getValue() > voters() / 2
+    return wellVoters - fullest.getValue() > voters() / 2
         ? is("SurvivesZoneLoss", "Spread", "a quorum is left when any one zone fails")
         : isNot(
             "SurvivesZoneLoss",
@@ -479,6 +507,10 @@ public final class Report {
         : isNot("AlarmsClear", "Alarm", String.join("; ", alarms()));
   }
 
+  private String whyOutOfReach() {
+    return whyUnreachable().isEmpty() ? whyUnknown() : whyUnreachable();
+  }
+
   private String whyUnknown() {
     return observed.membership() instanceof Reading.Unknown<List<Listed>>(var why) ? why : "";
   }
@@ -489,20 +521,22 @@ public final class Report {
       return isNot("Available", "Hibernated", "spec.replicas is 0");
     }
     if (!quorumWell() && isOutOfReach()) {
-      return condition("Available", "Unknown", "Unreachable", whyUnreachable());
+      return condition("Available", "Unknown", "Unreachable", whyOutOfReach());
     }
     if (!quorumWell()) {
       return latches.bootstrapped()
           ? isNot("Available", wasWhole() ? "NoQuorum" : "Forming", doing)
           : isNot("Available", "Forming", doing);
     }
-    if (!wasWhole() && wellVoters() < settings.replicas()) {
+    if (!wasWhole() && wellVoters < settings.replicas()) {
       return isNot(
           "Available",
           "Forming",
-          "%d of %d members vote".formatted(wellVoters(), settings.replicas()));
+          "%d of %d members vote".formatted(wellVoters, settings.replicas()));
     }
-    return is("Available", "QuorumAnswers", "reads and writes are answered");
+    return noSpace()
+        .map(full -> isNot("Available", full.reason(), full.message()))
+        .orElseGet(() -> is("Available", "QuorumAnswers", "reads and writes are answered"));
   }
 
   private boolean wasWhole() {
@@ -537,7 +571,11 @@ public final class Report {
   }
 
   private Optional<Trouble> trouble(Member member) {
-    if (Copies.isDoomed(member) && member.record().phase() != MemberRecord.Phase.GONE) {
+    // The operator itself deletes the claims of those who left or never joined.
+    boolean belongs =
+        member.record().phase() != MemberRecord.Phase.GONE
+            && (member.seed() || member.record().memberId() != null);
+    if (belongs && Copies.isDoomed(member)) {
       return Optional.of(
           new Trouble(
               "VolumeDeleted",
@@ -546,10 +584,7 @@ public final class Report {
                   + " its Pod ends"));
     }
     return switch (member.record().phase()) {
-      case VOTER ->
-          member.answers() && !details(member).trouble().isEmpty()
-              ? Optional.of(new Trouble("Sidecar", message(member, "clients are not led to it")))
-              : Optional.empty();
+      case VOTER -> troubleOfVoter(member);
       case GONE -> Optional.empty();
       case SUSPECT ->
           isPlanned(member)
@@ -562,14 +597,47 @@ public final class Report {
     };
   }
 
-  /// A member that is renewed is down for a moment, and that is no trouble.
+  /// Records are not kept up without a quorum, nor while the cluster is paused.
+  private Optional<Trouble> troubleOfVoter(Member member) {
+    if (isCutOff(member)) {
+      return Optional.of(new Trouble("NoLeader", message(member, "it sees no leader")));
+    }
+    if (member.answers()) {
+      return details(member).trouble().isEmpty()
+          ? Optional.empty()
+          : Optional.of(new Trouble("Sidecar", message(member, "clients are not led to it")));
+    }
+    boolean unrecorded = !listKnown || settings.desired().paused();
+    return unrecorded && !isReady(member) && !isPlanned(member)
+        ? Optional.of(new Trouble(reason(member), message(member, "it does not answer")))
+        : Optional.empty();
+  }
+
+  /// Its Pod is not ready either, so this is more than an election. Where others are down, they are
+  /// the trouble.
+  private boolean isCutOff(Member member) {
+    return member.health() instanceof Health.Up up
+        && up.leaderId().isEmpty()
+        && !isReady(member)
+        && !isPlanned(member)
+        && (listKnown || observed.members().stream().allMatch(Member::answers));
+  }
+
+  /// A member that sleeps is down, and one that wakes or is renewed for a moment: no trouble.
   private boolean isPlanned(Member member) {
     Latches.Operation operation = latches.operation();
-    return operation != null
-        && operation.kind() == Latches.Kind.UPDATE_MEMBER
-        && operation.target().equals(member.name())
-        && !hasFailed(member)
-        && details(member).trouble().isEmpty();
+    boolean renewed =
+        operation != null
+            && operation.kind() == Latches.Kind.UPDATE_MEMBER
+            && operation.target().equals(member.name());
+    boolean onItsWay =
+        renewed
+            ? details(member).trouble().isEmpty()
+                && observed
+                    .now()
+                    .isBefore(Objects.requireNonNull(operation).startedAt().plus(RESTART_LIMIT))
+            : !wasWhole() && !isLate(member) && Copies.dataIsThere(member);
+    return settings.replicas() == 0 || (onItsWay && !hasFailed(member));
   }
 
   /// One that takes its time to start is no trouble yet. One that is not announced to the store
@@ -594,6 +662,9 @@ public final class Report {
   }
 
   private String message(Member member, String why) {
+    if (member.pod() instanceof PodState.Absent) {
+      return "%s: %s".formatted(member.name(), why);
+    }
     String words = details(member).trouble();
     String more = words.isEmpty() ? "kubectl logs %s tells more".formatted(member.name()) : words;
     return "Pod %s: %s; %s".formatted(member.name(), why, more);

@@ -2,6 +2,8 @@ package io.kvorum.operator.plan;
 
 import io.kvorum.operator.plan.MemberRecord.Outage;
 import java.util.List;
+import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -11,9 +13,46 @@ final class Careless {
   private Careless() {}
 
   private static Step next(Desired desired, Observed o, UnaryOperator<Member> seen) {
-    List<Member> members = o.members().stream().map(seen).toList();
-    return PlannerWorldsTest.sound(
-        desired, PlannerWorldsTest.with(o, members, o.latches(), o.membership()));
+    return PlannerWorldsTest.sound(desired, withMembers(o, seen));
+  }
+
+  static Observed withMembers(Observed o, UnaryOperator<Member> seen) {
+    return PlannerWorldsTest.with(
+        o, o.members().stream().map(seen).toList(), o.latches(), o.membership());
+  }
+
+  static Observed withPods(Observed o, UnaryOperator<PodState.Present> seen) {
+    return withMembers(
+        o,
+        m ->
+            m.pod() instanceof PodState.Present pod
+                ? new Member(
+                    m.name(),
+                    m.serial(),
+                    m.seed(),
+                    m.createdAt(),
+                    m.record(),
+                    seen.apply(pod),
+                    m.volume(),
+                    m.health())
+                : m);
+  }
+
+  static PodState.Present with(
+      PodState.Present p, String template, PodState.Trouble trouble, OptionalInt exitCode) {
+    return new PodState.Present(
+        p.uid(),
+        p.terminating(),
+        p.life(),
+        p.ready(),
+        template,
+        p.role(),
+        p.node(),
+        trouble,
+        p.restarts(),
+        exitCode,
+        p.initialPeerUrls(),
+        p.zone());
   }
 
   private static Member with(Member m, MemberRecord record, Reading<VolumeState> volume) {
@@ -21,7 +60,7 @@ final class Careless {
         m.name(), m.serial(), m.seed(), m.createdAt(), record, m.pod(), volume, m.health());
   }
 
-  private static Member asIfItStayed(Member m) {
+  static Member asIfItStayed(Member m) {
     return m.volume() instanceof Reading.Known<VolumeState>(VolumeState.Present v)
         ? with(
             m,
@@ -124,6 +163,84 @@ final class Careless {
             o.clusterId(),
             new Observed.Leftovers(
                 left.pods(), left.volumes(), left.highestSerial(), Observed.Earlier.NONE),
+            o.refused()));
+  }
+
+  static Step ofExitCodes(Desired desired, Observed o) {
+    return PlannerWorldsTest.sound(
+        desired, withPods(o, p -> with(p, p.template(), p.trouble(), OptionalInt.empty())));
+  }
+
+  static Observed ofTroubles(Observed o) {
+    return withPods(o, p -> with(p, p.template(), PodState.Trouble.NONE, p.exitCode()));
+  }
+
+  static Step ofCommonCauses(Desired desired, Observed o) {
+    Step step = PlannerWorldsTest.sound(desired, o);
+    Latches.Replacement latest = o.latches().lastReplacement();
+    boolean tooSoon =
+        latest != null
+            && o.now()
+                .isBefore(latest.at().plus(desired.failurePolicy().minTimeBetweenReplacements()));
+    return tooSoon
+            && step instanceof Step.SaveLatches(Latches next, var _)
+            && !Objects.equals(latest, next.lastReplacement())
+        ? new Step.Wait("it rests")
+        : step;
+  }
+
+  static Step ofWindows(Desired d, Observed o) {
+    return PlannerWorldsTest.sound(
+        new Desired(
+            d.naming(),
+            d.replicas(),
+            d.paused(),
+            d.peerScheme(),
+            d.templates(),
+            d.volumeBytes(),
+            d.retention(),
+            d.existingVolumes(),
+            List.of(),
+            d.failurePolicy()),
+        o);
+  }
+
+  static Step ofEditedServices(Desired desired, Observed o) {
+    return withSupports(
+        desired,
+        o,
+        o.supports().clientService() || o.latches().bootstrapped(),
+        o.supports().volumesMarked());
+  }
+
+  static Step ofEditedRetention(Desired desired, Observed o) {
+    return withSupports(
+        desired,
+        o,
+        o.supports().clientService(),
+        o.supports().volumesMarked() || desired.retention().keepOnClusterDelete());
+  }
+
+  private static Step withSupports(
+      Desired desired, Observed o, boolean clientService, boolean volumesMarked) {
+    Observed.Supports s = o.supports();
+    return PlannerWorldsTest.sound(
+        desired,
+        new Observed(
+            o.now(),
+            o.latches(),
+            new Observed.Supports(
+                s.peerService(),
+                clientService,
+                s.disruptionBudget(),
+                s.bootstrapState(),
+                s.deletionWaits(),
+                volumesMarked),
+            o.members(),
+            o.membership(),
+            o.lastUrls(),
+            o.clusterId(),
+            o.leftovers(),
             o.refused()));
   }
 

@@ -103,7 +103,13 @@ final class FakeKubernetes {
   final TreeSet<String> earlier = new TreeSet<>();
 
   private BootstrapState earlierState = BootstrapState.ABSENT;
+
+  /// What a quota allows.
+  int mostPods = Integer.MAX_VALUE;
+
   boolean volumesGrow = true;
+  boolean volumesGoWithCluster;
+  boolean deletionWaits;
   boolean peerService;
   boolean clientService;
   OptionalInt budget = OptionalInt.empty();

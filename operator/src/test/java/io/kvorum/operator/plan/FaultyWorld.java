@@ -1,47 +1,67 @@
 package io.kvorum.operator.plan;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kvorum.operator.plan.FakeKubernetes.Pod;
 import io.kvorum.operator.plan.FakeKubernetes.Volume;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// A world in which replies are lost, operators stop before and after their effects, caches are
 /// old, a second operator acts on what it saw a while ago, and an owner and the hardware do what
 /// they like, short of destroying the data of a quorum: volume claims are deleted under running
-/// Pods, edits are refused by the API or fit no node, the operator is away for an hour. Then all
-/// that ends, edits are undone, and the world has to become what is desired.
+/// Pods, edits are refused by the API or fit no node, the operator is away for an hour or its clock
+/// jumps. Then all that ends, edits are undone, and the world has to become what is desired.
 final class FaultyWorld {
 
   private static final int TURBULENT_PASSES = 150;
   private static final int CALM_PASSES = 2_000;
   private static final int CACHE_DEPTH = 5;
   private static final long VOLUME_BYTES = 100;
+  private static final List<Window> NEVER =
+      List.of(new Window(Set.of(), LocalTime.NOON, Duration.ofHours(1), ZoneOffset.UTC));
 
   private final RandomGenerator random;
   private final BiFunction<Desired, Observed, Step> planner;
   private final World world;
+  private final StatusJudge status;
   private final Deque<Seen> cache = new ArrayDeque<>();
   private final double faultRate;
   private int template = 1;
+
+  /// How much time passes while the planner waits.
+  private Duration idle = Duration.ofSeconds(20);
+
   private @Nullable Decided zombie;
 
   private record Seen(Observed observed, long version) {}
 
   private record Decided(Step step, long version) {}
 
-  FaultyWorld(RandomGenerator random, BiFunction<Desired, Observed, Step> planner) {
+  /// @param reported what the status is made of
+  FaultyWorld(
+      RandomGenerator random,
+      BiFunction<Desired, Observed, Step> planner,
+      UnaryOperator<Observed> reported) {
     this.random = random;
     this.planner = planner;
     this.world = new World(World.desired(1 + 2 * random.nextInt(3)), random.nextBoolean());
+    this.status = new StatusJudge(world, reported);
     this.faultRate = random.nextDouble() * 0.15;
   }
 
@@ -53,35 +73,75 @@ final class FaultyWorld {
       turbulentPass();
       world.tick(Duration.ofMillis(random.nextInt(100, random.nextInt(10) == 0 ? 60_000 : 3_000)));
     }
-    calmDown();
+    if (calmDown()) {
+      drill();
+    } else {
+      status.requireStalled();
+    }
   }
 
-  private void calmDown() {
+  /// False if the world is in its dead end.
+  private boolean calmDown() {
     if (world.desired.replicas() == 0) {
       world.scale(3);
     }
     world.decide(Desired.ExistingVolumes.ADOPT);
     world.kubernetes.unplaceable.clear();
     world.kubernetes.refused.clear();
-    if (world.desired.volumeBytes() > VOLUME_BYTES) {
-      settle(_ -> world.converged());
-      world.grow(VOLUME_BYTES);
+    world.kubernetes.mostPods = Integer.MAX_VALUE;
+    Instant patience = world.now.plus(Duration.ofHours(1));
+    settle(step ->
+        world.converged()
+            || (step instanceof Step.Wait && world.now.isAfter(patience) && world.isCornered()));
+    if (world.isCornered()) {
+      return false;
     }
-    settle(step -> step instanceof Step.Done && world.converged());
+    world.grow(VOLUME_BYTES);
+    // Repairs wait for no window.
+    settle(this::isDone);
+    world.follow(true, List.of());
+    settle(this::isDone);
     requireRest();
+    status.requireHealthy();
+    return true;
+  }
+
+  private boolean isDone(Step step) {
+    return step instanceof Step.Done && world.converged();
+  }
+
+  /// A cluster at rest loses members, and is whole again in time.
+  private void drill() {
+    world.kubernetes.deadNodes.clear();
+    boolean nodes = random.nextBoolean();
+    if (nodes) {
+      nodeDown();
+      nodeDown();
+    } else {
+      wipe();
+    }
+    Instant limit = world.now.plus(Duration.ofMinutes(nodes ? 3 : 1));
+    idle = Duration.ofSeconds(4);
+    world.tick(idle);
+    settle(this::isDone);
+    assertThat(world.now)
+        .as("whole again after %s", nodes ? "lost nodes" : "a wipe")
+        .isBefore(limit);
   }
 
   private void settle(Predicate<Step> settled) {
-    String last = "";
+    Step last = null;
     for (int pass = 0; pass < CALM_PASSES; pass++) {
-      Step step = planner.apply(world.desired, world.observe());
-      last = StepText.of(step);
+      Observed observed = world.observe();
+      Step step = planner.apply(world.desired, observed);
+      status.judge(observed, step);
+      last = step;
       boolean refused = !perform(step, world.kubernetes.latchesVersion);
       if (settled.test(step)) {
         return;
       }
-      boolean idle = refused || step instanceof Step.Wait || step instanceof Step.Done;
-      world.tick(Duration.ofMillis(idle ? 20_000 : 100));
+      boolean waits = refused || step instanceof Step.Wait || step instanceof Step.Done;
+      world.tick(waits ? idle : Duration.ofMillis(100));
     }
     throw new AssertionError(
         "not as desired after %s; last step: %s; list: %s; seen: %s"
@@ -108,6 +168,9 @@ final class FaultyWorld {
     Seen seen = random.nextInt(5) == 0 ? stale(fresh) : cache.getLast();
     Observed observed = random.nextInt(20) == 0 ? withoutList(seen.observed()) : seen.observed();
     Step step = planner.apply(world.desired, observed);
+    if (observed.equals(fresh)) {
+      status.judge(fresh, step);
+    }
     if (random.nextInt(10) == 0) {
       zombie = new Decided(step, seen.version());
       return;
@@ -198,7 +261,7 @@ final class FaultyWorld {
   }
 
   private void disturb() {
-    switch (random.nextInt(18)) {
+    switch (random.nextInt(22)) {
       case 0, 1 -> world.scale(random.nextInt(5) == 0 ? 0 : random.nextInt(1, 6));
       case 2 -> pick(world.kubernetes.pods).ifPresent(p -> world.stop(p, 137));
       case 3 -> deletePod();
@@ -215,6 +278,10 @@ final class FaultyWorld {
       case 14 -> takeNextName();
       case 15 -> world.tick(Duration.ofHours(1));
       case 16 -> startOver();
+      case 17 -> world.skew = world.skew.plusHours(random.nextBoolean() ? 1 : -1);
+      case 18 -> world.kubernetes.clientService = false;
+      case 19 -> world.kubernetes.mostPods = random.nextInt(1, 8);
+      case 20 -> world.follow(random.nextBoolean(), random.nextBoolean() ? NEVER : List.of());
       default -> renew();
     }
   }
@@ -269,11 +336,11 @@ final class FaultyWorld {
     world.grow(2 * VOLUME_BYTES);
   }
 
-  private <T> java.util.Optional<T> pick(java.util.SortedMap<String, T> from) {
+  private <T> Optional<T> pick(SortedMap<String, T> from) {
     var values = List.copyOf(from.values());
     return values.isEmpty()
-        ? java.util.Optional.empty()
-        : java.util.Optional.of(values.get(random.nextInt(values.size())));
+        ? Optional.empty()
+        : Optional.of(values.get(random.nextInt(values.size())));
   }
 
   private void renew() {

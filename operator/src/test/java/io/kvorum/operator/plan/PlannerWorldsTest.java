@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BiFunction;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
@@ -20,7 +21,7 @@ final class PlannerWorldsTest {
 
   @Test
   void converges() {
-    Seeds.forEach(SEEDS, random -> new FaultyWorld(random, PlannerWorldsTest::sound).run());
+    Seeds.forEach(SEEDS, random -> new FaultyWorld(random, PlannerWorldsTest::sound, o -> o).run());
   }
 
   @TestFactory
@@ -43,7 +44,17 @@ final class PlannerWorldsTest {
             new Bug("the old member goes before the new one has a node", Careless::ofSuccessors),
             new Bug("members are dialled by TLS before all have the files", Careless::ofFiles),
             new Bug("somebody else's volume is not seen", Careless::ofForeignVolumes),
-            new Bug("what an earlier cluster left is not seen", Careless::ofEarlierClusters))
+            new Bug("what an earlier cluster left is not seen", Careless::ofEarlierClusters),
+            new Bug("volumes stay marked for deletion", Careless::ofEditedRetention),
+            new Bug("an edited Service is not seen", Careless::ofEditedServices),
+            new Bug("a wiped member is not recognised", Careless::ofExitCodes),
+            new Bug("the second lost member waits for the rest", Careless::ofCommonCauses),
+            new Bug("members are restarted outside of windows", Careless::ofWindows),
+            Bug.inStatus("a Pod that fits no node is not told", Careless::ofTroubles),
+            Bug.inStatus(
+                "a deleted claim is not told",
+                o -> Careless.withMembers(o, Careless::asIfItStayed)),
+            Bug.inStatus("who is listed counts as serving", PlannerWorldsTest::allWell))
         .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> assertFound(bug)));
   }
 
@@ -51,13 +62,24 @@ final class PlannerWorldsTest {
     return Planner.next(desired, observed).step();
   }
 
-  private record Bug(String name, BiFunction<Desired, Observed, Step> planner) {}
+  private record Bug(
+      String name, BiFunction<Desired, Observed, Step> planner, UnaryOperator<Observed> reported) {
+    Bug(String name, BiFunction<Desired, Observed, Step> planner) {
+      this(name, planner, o -> o);
+    }
+
+    static Bug inStatus(String name, UnaryOperator<Observed> reported) {
+      return new Bug(name, PlannerWorldsTest::sound, reported);
+    }
+  }
 
   private static void assertFound(Bug bug) {
     for (int seed = 1; seed <= SEEDS_FOR_A_BUG; seed++) {
       try {
-        new FaultyWorld(new SplittableRandom(seed), bug.planner()).run();
+        new FaultyWorld(new SplittableRandom(seed), bug.planner(), bug.reported()).run();
       } catch (AssertionError | RuntimeException found) {
+        // It is the bug that was found only if the same world is passed without it.
+        new FaultyWorld(new SplittableRandom(seed), PlannerWorldsTest::sound, o -> o).run();
         System.out.println("seed " + seed + " finds: " + bug.name());
         return;
       }
@@ -74,6 +96,10 @@ final class PlannerWorldsTest {
   }
 
   private static Step blindOptimist(Desired desired, Observed o) {
+    return sound(desired, allWell(o));
+  }
+
+  private static Observed allWell(Observed o) {
     var well = new ArrayList<Member>();
     for (Member m : o.members()) {
       String id = m.record().memberId();
@@ -83,7 +109,7 @@ final class PlannerWorldsTest {
               : new Health.Up(id, id, m.record().phase() == MemberRecord.Phase.LEARNER);
       well.add(with(m, up));
     }
-    return sound(desired, with(o, well, o.latches(), o.membership()));
+    return with(o, well, o.latches(), o.membership());
   }
 
   private static Step forgetful(Desired desired, Observed o) {

@@ -40,6 +40,9 @@ final class World {
   Desired desired;
   Instant now = Instant.EPOCH;
 
+  /// How far the operator's clock is ahead.
+  Duration skew = Duration.ZERO;
+
   World(Desired desired, boolean oldRule) {
     this.desired = desired;
     this.oldRule = oldRule;
@@ -104,6 +107,25 @@ final class World {
         desired.failurePolicy());
   }
 
+  void follow(boolean keepOnClusterDelete, List<Window> windows) {
+    desired =
+        new Desired(
+            desired.naming(),
+            desired.replicas(),
+            desired.paused(),
+            desired.peerScheme(),
+            desired.templates(),
+            desired.volumeBytes(),
+            new Desired.Retention(false, false, keepOnClusterDelete),
+            desired.existingVolumes(),
+            windows,
+            desired.failurePolicy());
+  }
+
+  private boolean volumesFollowThePolicy() {
+    return kubernetes.volumesGoWithCluster != desired.retention().keepOnClusterDelete();
+  }
+
   /// The StoreCluster is deleted and applied again, which begins to count anew.
   void startOver(boolean orphan) {
     kubernetes.startOver(orphan);
@@ -159,7 +181,10 @@ final class World {
       return true;
     }
     var entry = store.byUrl(url);
-    if (entry.isEmpty() || store.leader() == null) {
+    boolean findsNobody =
+        pod.initialPeerUrls.stream()
+            .noneMatch(other -> !other.equals(url) && store.byUrl(other).isPresent());
+    if (entry.isEmpty() || store.leader() == null || findsNobody) {
       stop(pod, 1);
       return false;
     }
@@ -235,11 +260,12 @@ final class World {
   }
 
   String url(String name) {
-    return store.entries().stream()
-        .map(FakeStore.Entry::url)
-        .filter(u -> desired.naming().isPeerUrlOf(name, u))
-        .findFirst()
-        .orElse(desired.naming().peerUrl(name, desired.peerScheme()));
+    for (FakeStore.Entry entry : store.entries()) {
+      if (desired.naming().isPeerUrlOf(name, entry.url())) {
+        return entry.url();
+      }
+    }
+    return desired.naming().peerUrl(name, desired.peerScheme());
   }
 
   // ---- what is seen
@@ -256,15 +282,15 @@ final class World {
             ? new Reading.Unknown<>("no member answers a linearizable read")
             : new Reading.Known<>(store.entries().stream().map(this::listed).toList());
     return new Observed(
-        now,
+        now.plus(skew),
         kubernetes.latches,
         new Observed.Supports(
             kubernetes.peerService,
             kubernetes.clientService,
             kubernetes.budget,
             kubernetes.bootstrapState,
-            false,
-            true),
+            kubernetes.deletionWaits,
+            volumesFollowThePolicy()),
         members,
         list,
         store.leader() == null ? rememberedUrls() : Map.of(),
@@ -272,7 +298,7 @@ final class World {
         leftovers(),
         new Observed.Refused(
             kubernetes.refused.contains(desired.templates().http()) ? "invalid label" : "",
-            refusals.at(now)));
+            refusals.at(now.plus(skew))));
   }
 
   private Map<String, String> rememberedUrls() {
@@ -461,7 +487,7 @@ final class World {
     try {
       write(step, latchesVersion);
     } catch (FakeKubernetes.Forbidden refusal) {
-      refusals.add(step, String.valueOf(refusal.getMessage()), now);
+      refusals.add(step, String.valueOf(refusal.getMessage()), now.plus(skew));
       throw refusal;
     }
     store.elect(runningVoters(Duration.ZERO));
@@ -523,6 +549,15 @@ final class World {
     if (step instanceof Step.RemoveMember remove) {
       checkPatience(remove);
     }
+    if (step instanceof Step.SaveLatches(Latches next, var _)
+        && latchesVersion == kubernetes.latchesVersion
+        && next.operation() != null
+        && next.operation().kind() == Latches.Kind.UPDATE_MEMBER
+        && !next.operation().equals(kubernetes.latches.operation())) {
+      assertThat(Window.isOpen(desired.maintenanceWindows(), now))
+          .as("a window is open for %s", step)
+          .isTrue();
+    }
     perform(step, latchesVersion);
   }
 
@@ -547,7 +582,9 @@ final class World {
       case BOOTSTRAP_STATE ->
           kubernetes.bootstrapState =
               support.value() == 1 ? BootstrapState.NEW : BootstrapState.EXISTING;
-      case DELETION_WAITS, VOLUMES_MARKED -> throw new AssertionError(support + " in no need");
+      case DELETION_WAITS -> kubernetes.deletionWaits = support.value() == 1;
+      case VOLUMES_MARKED ->
+          kubernetes.volumesGoWithCluster = !desired.retention().keepOnClusterDelete();
     }
   }
 
@@ -593,6 +630,9 @@ final class World {
     String template = desired.templates().of(create.peerScheme());
     if (kubernetes.refused.contains(template)) {
       throw new FakeKubernetes.Forbidden("invalid label");
+    }
+    if (kubernetes.pods.size() >= kubernetes.mostPods) {
+      throw new FakeKubernetes.Forbidden("exceeded quota");
     }
     kubernetes.pods.computeIfAbsent(
         create.member(),
@@ -679,6 +719,18 @@ final class World {
     store.moveLeader(to);
   }
 
+  /// The one dead end that is known: the quorum needs a member that must restart to listen as its
+  /// peer URL says, and whose claim was deleted. The data is there, and a restart would destroy it.
+  boolean isCornered() {
+    return !quorumIsWell()
+        && copies() >= Situation.quorum(store.voters().size())
+        && kubernetes.pods.entrySet().stream()
+            .anyMatch(pod ->
+                runsAsVoter(pod.getKey(), Duration.ZERO)
+                    && losesItsVolume(pod.getKey())
+                    && pod.getValue().scheme != Scheme.of(url(pod.getKey())));
+  }
+
   /// Whether everything is as desired, seen from outside.
   boolean converged() {
     int replicas = desired.replicas();
@@ -689,6 +741,8 @@ final class World {
         && kubernetes.pods.values().stream().filter(p -> kubernetes.nodeAlive(p)).count()
             == replicas
         && kubernetes.latches.operation() == null
+        && kubernetes.clientService
+        && volumesFollowThePolicy()
         && kubernetes.records.keySet().stream().noneMatch(this::losesItsVolume)
         && kubernetes.budget.equals(
             OptionalInt.of(Math.min(Situation.quorum(replicas), replicas - 1)))

@@ -97,10 +97,6 @@ final class CertificatesTest {
     awaitCondition(name, "Ready", "");
   }
 
-  private static void patch(String name, String spec) {
-    kubernetes.kubectl("patch", "kvc", name, "--type=merge", "-p", "{\"spec\":%s}".formatted(spec));
-  }
-
   /// Waits until the condition is true of the present spec and its message has the words.
   private static void awaitCondition(String name, String type, String words) {
     LocalKubernetes.await(
@@ -127,11 +123,11 @@ final class CertificatesTest {
       client.put("kept", "plain");
     }
     secret("first", "plain", "ca");
-    patch("plain", PEERS.formatted("first"));
+    kubernetes.patch("plain", PEERS.formatted("first"));
     awaitCondition("plain", "Ready", "");
 
     List<String> endpoints = kubernetes.endpoints("plain");
-    patch("plain", PEERS.formatted("second"));
+    kubernetes.patch("plain", PEERS.formatted("second"));
     awaitCondition("plain", "Stalled", "Secret second does not exist");
     secret("second", "plain", "other");
     awaitCondition("plain", "Ready", "");

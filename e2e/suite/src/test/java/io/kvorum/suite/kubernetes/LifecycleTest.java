@@ -51,17 +51,13 @@ final class LifecycleTest {
       cluster.act("delete a Pod", 5, () -> cluster.deletePod(cluster.follower()));
       cluster.act("kill -9 the leader", 5, () -> cluster.killProcess(cluster.leader()));
       cluster.act("delete Pod and volume", 5, () -> cluster.deletePodAndVolume(cluster.follower()));
-      String apartFromTheOperator =
-          cluster.members().stream()
-              .filter(member -> !cluster.nodeOf(member).equals(kubernetes.nodeOfOperator()))
-              .findFirst()
-              .orElseThrow();
+
       cluster.act(
-          "delete a node",
+          "delete the nodes of two members",
           5,
           () -> {
             cluster.replaceSoon();
-            cluster.deleteNodeOf(apartFromTheOperator);
+            cluster.deleteNodesOfAMinority();
           });
 
       List<String> five = cluster.members();
@@ -69,6 +65,10 @@ final class LifecycleTest {
       assertThat(five).containsAll(cluster.members());
       cluster.act("scale 3 to 1", 1, () -> cluster.scale(1));
       cluster.judge();
+      assertThat(kubernetes.kubectl("get", "events", "--field-selector=reason=VolumeDeleted"))
+          .as("scaling in is no trouble")
+          .doesNotContain(five.stream().map(name -> name + " ").toList());
+      assertThat(kubernetes.kubectl("logs", cluster.leader())).doesNotContain("Failed to resolve");
     }
   }
 }

@@ -70,6 +70,27 @@ final class LocalKubernetes implements AutoCloseable {
         .run(COMMAND_BOUND);
   }
 
+  /// `localkube fault` on this folder, which must succeed.
+  void fault(String kind, String object) {
+    Program.Result result =
+        Program.kvorum("localkube", "fault", "--state-dir", stateFolder.toString(), kind, object)
+            .run(COMMAND_BOUND);
+    if (result.exitCode() != 0) {
+      throw new AssertionError(kind + " " + object + ":\n" + result.output() + result.errors());
+    }
+  }
+
+  /// Merges JSON into a cluster's spec.
+  void patch(String cluster, String spec) {
+    kubectl("patch", "kvc", cluster, "--type=merge", "-p", "{\"spec\":%s}".formatted(spec));
+  }
+
+  /// The process of a Pod's first container.
+  String process(String pod) {
+    String container = pod(pod).at("/status/containerStatuses/0/containerID").asText();
+    return container.substring(container.lastIndexOf('/') + 1);
+  }
+
   /// The process that runs it.
   long pid() {
     try {
@@ -153,8 +174,7 @@ final class LocalKubernetes implements AutoCloseable {
 
   /// Removes all data of a member whose volume stays, and ends its process.
   void wipe(String member) {
-    String container = pod(member).at("/status/containerStatuses/0/containerID").asText();
-    String pid = container.substring(container.lastIndexOf('/') + 1);
+    String pid = process(member);
     String volume = kubectl("get", "pvc", member, "-o", "jsonpath={.spec.volumeName}");
     Program.command("kill", "-STOP", pid).run(COMMAND_BOUND);
     Program.command("rm", "-r", stateFolder.resolve("volumes").resolve(volume) + "/data")
@@ -271,13 +291,21 @@ final class LocalKubernetes implements AutoCloseable {
                 && !status.hasNonNull("operation");
           });
     } catch (AssertionError e) {
-      throw new AssertionError(
-          e.getMessage()
-              + "\n"
-              + kubectl("get", "kvc,kvm,pods,pvc", "-o", "wide")
-              + kubectl("get", "kvc", cluster, "-o", "yaml"),
-          e);
+      throw explain(cluster, e);
     }
+  }
+
+  /// The failure with what a person would look at, who finds this Kubernetes gone.
+  AssertionError explain(String cluster, AssertionError failure) {
+    return new AssertionError(
+        failure.getMessage()
+            + "\n"
+            + kubectl("get", "kvc", cluster, "-o", "yaml")
+            + tryKubectl(
+                    "", "logs", "-n", OPERATOR_NAMESPACE, "deploy/kvorum-operator", "--tail=25")
+                .output()
+            + kubectl("get", "kvc,kvm,pods,pvc", "-o", "wide"),
+        failure);
   }
 
   @Override

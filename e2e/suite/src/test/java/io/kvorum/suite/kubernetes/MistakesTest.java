@@ -1,11 +1,17 @@
 package io.kvorum.suite.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.suite.history.StoreClient;
 import java.time.Duration;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.List;
+import java.util.Locale;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
@@ -32,7 +38,7 @@ final class MistakesTest {
 
   @AfterEach
   void deleteClusters() {
-    kubernetes.kubectl("delete", "kvc", "--all", "--ignore-not-found");
+    kubernetes.kubectl("delete", "kvc,quota", "--all", "--ignore-not-found");
   }
 
   // ---- what they type
@@ -46,10 +52,6 @@ final class MistakesTest {
         spec: {replicas: %d, version: "0.1.0", storage: {size: 1Gi%s}}
         """
             .formatted(name, replicas, storage));
-  }
-
-  private static void patch(String name, String spec) {
-    kubernetes.kubectl("patch", "kvc", name, "--type=merge", "-p", "{\"spec\":%s}".formatted(spec));
   }
 
   /// A cluster with a key in it.
@@ -107,7 +109,7 @@ final class MistakesTest {
   void claimOfTheOnlyMember_isDeleted_andThePodTemplateEdited() {
     form("solo", 1, "");
     kubernetes.kubectl("delete", "pvc", "solo-1", "--wait=false");
-    patch("solo", "{\"podTemplate\":{\"metadata\":{\"labels\":{\"team\":\"a\"}}}}");
+    kubernetes.patch("solo", "{\"podTemplate\":{\"metadata\":{\"labels\":{\"team\":\"a\"}}}}");
     LocalKubernetes.await(
         "another member has the data", BOUND, () -> !kubernetes.members("solo").contains("solo-1"));
     assertHoldsItsData("solo", 1);
@@ -130,19 +132,23 @@ final class MistakesTest {
   @Test
   void cluster_isDeletedAndAppliedAgain() {
     form("again", 1, ", retention: {onClusterDelete: Delete}");
-    patch("again", "{\"storage\":{\"retention\":{\"onClusterDelete\":\"Retain\"}}}");
+    kubernetes.patch("again", "{\"storage\":{\"retention\":{\"onClusterDelete\":\"Retain\"}}}");
     kubernetes.kubectl("delete", "kvc", "again");
     apply("again", 1, "");
     awaitCondition("again", "Stalled", "again-1");
     assertThat(claims("again")).containsExactly("persistentvolumeclaim/again-1");
-    patch("again", "{\"storage\":{\"existingVolumes\":\"Adopt\"}}");
+    kubernetes.patch("again", "{\"storage\":{\"existingVolumes\":\"Adopt\"}}");
     assertHoldsItsData("again", 1);
 
+    // As if the deletion came before the operator's next look.
+    String unheeded =
+        "{\"paused\":true,\"storage\":{\"retention\":{\"onClusterDelete\":\"Delete\"}}}";
+    kubernetes.patch("again", unheeded);
     kubernetes.kubectl("delete", "kvc", "again", "--cascade=orphan");
     apply("again", 1, "");
     assertHoldsItsData("again", 1);
 
-    patch("again", "{\"storage\":{\"retention\":{\"onClusterDelete\":\"Delete\"}}}");
+    kubernetes.patch("again", unheeded);
     kubernetes.kubectl("delete", "kvc", "again");
     LocalKubernetes.await("its volume is gone", BOUND, () -> claims("again").isEmpty());
   }
@@ -157,21 +163,85 @@ final class MistakesTest {
         provisioner: kvorum.io/folders
         """);
     form("edited", 1, ", storageClassName: fixed");
-    patch("edited", "{\"storage\":{\"size\":\"2Gi\"}}");
+    kubernetes.patch("edited", "{\"storage\":{\"size\":\"2Gi\"}}");
     awaitCondition("edited", "Stalled", "must support resize");
     kubernetes.kubectl("delete", "pod", "edited-1");
     LocalKubernetes.await(
         "the Pod is made anew", BOUND, () -> kubernetes.endpoints("edited").size() == 1);
-    patch("edited", "{\"storage\":{\"size\":\"1Gi\"}}");
+    kubernetes.patch("edited", "{\"storage\":{\"size\":\"1Gi\"}}");
     awaitReady("edited");
 
     String uid = kubernetes.pod("edited-1").at("/metadata/uid").asText();
-    patch("edited", "{\"podTemplate\":{\"metadata\":{\"labels\":{\"team\":\"not valid!\"}}}}");
+    kubernetes.patch(
+        "edited", "{\"podTemplate\":{\"metadata\":{\"labels\":{\"team\":\"not valid!\"}}}}");
     awaitCondition("edited", "Stalled", "a valid label must be");
-    patch("edited", "{\"podTemplate\":null}");
+    kubernetes.patch("edited", "{\"podTemplate\":null}");
     awaitReady("edited");
     assertThat(kubernetes.pod("edited-1").at("/metadata/uid").asText()).isEqualTo(uid);
     assertHoldsItsData("edited", 1);
+  }
+
+  @Test
+  void fullQuota_isTold_andLetsPodsBeRenewed() {
+    form("capped", 1, "");
+    LocalKubernetes.await(
+        "no other Pod is left",
+        BOUND,
+        () -> kubernetes.kubectl("get", "pods", "-o", "name").lines().count() == 1);
+    kubernetes.kubectl("create", "quota", "small", "--hard=pods=1");
+
+    kubernetes.patch("capped", "{\"replicas\":3}");
+    awaitCondition("capped", "Stalled", "exceeded quota: small");
+    kubernetes.patch(
+        "capped", "{\"replicas\":1,\"podTemplate\":{\"metadata\":{\"labels\":{\"team\":\"a\"}}}}");
+
+    LocalKubernetes.await(
+        "the Pod is renewed",
+        BOUND,
+        () -> kubernetes.pod("capped-1").at("/metadata/labels/team").asText().equals("a"));
+    assertHoldsItsData("capped", 1);
+  }
+
+  @Test
+  void editOutsideTheWindows_waits_butARepairDoesNot() {
+    form("weekly", 1, "");
+    String day =
+        LocalDate.now(ZoneOffset.UTC)
+            .plusDays(3)
+            .format(DateTimeFormatter.ofPattern("EEE", Locale.US));
+
+    kubernetes.patch(
+        "weekly",
+        """
+        {"maintenanceWindows": [{"days": ["%s"], "start": "02:00", "duration": "1h"}],
+         "podTemplate": {"metadata": {"labels": {"team": "a"}}}}
+        """
+            .formatted(day));
+    awaitCondition("weekly", "Reconciling", "wait for spec.maintenanceWindows");
+    kubernetes.kubectl("delete", "pod", "weekly-1");
+
+    awaitReady("weekly");
+    assertHoldsItsData("weekly", 1);
+  }
+
+  @Test
+  void storeThatIsFull_isNotReady() {
+    kubernetes.apply(
+        """
+        apiVersion: kvorum.io/v1alpha1
+        kind: StoreCluster
+        metadata: {name: full}
+        spec: {replicas: 1, version: "0.1.0", config: {quotaBackendBytes: 1Mi}}
+        """);
+    awaitReady("full");
+
+    try (var client = new StoreClient(kubernetes.endpoints("full").getFirst(), BOUND)) {
+      assertThatThrownBy(
+              () -> IntStream.range(0, 100).forEach(i -> client.put("k" + i, "v".repeat(500_000))))
+          .hasMessageContaining("database space exceeded");
+    }
+
+    awaitCondition("full", "Stalled", "the store is full");
   }
 
   @Test
@@ -179,16 +249,16 @@ final class MistakesTest {
     form("sidecar", 2, "");
     String containers = "{\"podTemplate\":{\"spec\":{\"containers\":[{\"name\":\"%s\",%s}]}}}";
 
-    patch("sidecar", containers.formatted("store", "\"command\":[\"sh\"]"));
+    kubernetes.patch("sidecar", containers.formatted("store", "\"command\":[\"sh\"]"));
     awaitCondition("sidecar", "Stalled", "belongs to the operator: command of container store");
-    patch("sidecar", containers.formatted("store", "\"evn\":[{}]"));
+    kubernetes.patch("sidecar", containers.formatted("store", "\"evn\":[{}]"));
     awaitCondition("sidecar", "Stalled", "evn");
-    patch("sidecar", containers.formatted("agent", "\"image\":\"bysubox\""));
+    kubernetes.patch("sidecar", containers.formatted("agent", "\"image\":\"bysubox\""));
     awaitCondition("sidecar", "Stalled", "container agent is not ready");
     awaitCondition("sidecar", "Progressing", "the Pod of sidecar-");
     assertThat(kubernetes.kubectl("get", "kvc", "sidecar")).containsPattern("sidecar +Stalled +0 ");
 
-    patch(
+    kubernetes.patch(
         "sidecar",
         containers.formatted("agent", "\"image\":\"busybox\",\"command\":[\"sleep\",\"1h\"]"));
     assertHoldsItsData("sidecar", 2);
@@ -242,19 +312,25 @@ final class MistakesTest {
         """);
     awaitCondition("typo", "Stalled", "example.org/stroe");
     awaitCondition("typo", "Degraded", "example.org/stroe");
-    patch("typo", "{\"image\":null}");
+    kubernetes.patch("typo", "{\"image\":null}");
     awaitReady("typo");
   }
 
+  /// The first member's Pod names no other member that it could ask who it is.
   @Test
-  void dataOfTheSecondMember_isWiped() {
+  void dataOfMembers_isWiped() {
     form("wiped", 3, "");
-    kubernetes.wipe("wiped-2");
-    LocalKubernetes.await(
-        "another member takes its place",
-        BOUND,
-        () -> !kubernetes.members("wiped").contains("wiped-2"));
-    assertHoldsItsData("wiped", 3);
+    kubernetes.patch("wiped", "{\"failurePolicy\":{\"replaceAfter\":\"1h\"}}");
+
+    for (String member : List.of("wiped-2", "wiped-1")) {
+      kubernetes.wipe(member);
+
+      LocalKubernetes.await(
+          "another member takes the place of " + member,
+          BOUND,
+          () -> !kubernetes.members("wiped").contains(member));
+      assertHoldsItsData("wiped", 3);
+    }
   }
 
   @Test
@@ -270,7 +346,7 @@ final class MistakesTest {
   @Test
   void edit_thatFitsNoNode_costsNoVolume() {
     form("picky", 3, "");
-    patch(
+    kubernetes.patch(
         "picky",
         "{\"failurePolicy\":{\"replaceAfter\":\"1s\"},"
             + "\"podTemplate\":{\"nodeSelector\":{\"disk\":\"none\"}}}");
@@ -281,7 +357,7 @@ final class MistakesTest {
             "persistentvolumeclaim/picky-1",
             "persistentvolumeclaim/picky-2",
             "persistentvolumeclaim/picky-3");
-    patch("picky", "{\"podTemplate\":null}");
+    kubernetes.patch("picky", "{\"podTemplate\":null}");
     assertHoldsItsData("picky", 3);
     assertThat(kubernetes.members("picky")).containsExactly("picky-1", "picky-2", "picky-3");
   }
@@ -289,12 +365,12 @@ final class MistakesTest {
   @Test
   void clusterThatWakes_keepsItsMembers() {
     form("sleepy", 3, "");
-    patch("sleepy", "{\"replicas\":0,\"failurePolicy\":{\"replaceAfter\":\"1s\"}}");
+    kubernetes.patch("sleepy", "{\"replicas\":0,\"failurePolicy\":{\"replaceAfter\":\"1s\"}}");
     LocalKubernetes.await(
         "no Pod is left",
         BOUND,
         () -> kubernetes.kubectl("get", "pods", "-l", "kvorum.io/cluster=sleepy").isEmpty());
-    patch("sleepy", "{\"replicas\":3}");
+    kubernetes.patch("sleepy", "{\"replicas\":3}");
     assertHoldsItsData("sleepy", 3);
     assertThat(kubernetes.members("sleepy")).containsExactly("sleepy-1", "sleepy-2", "sleepy-3");
   }

@@ -2,6 +2,7 @@ package io.kvorum.suite.kubernetes;
 
 import io.kvorum.testkit.Program;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /// What `kubectl get kvc -w` shows of a cluster, from the moment it is formed.
@@ -65,6 +66,14 @@ final class StatusRows implements AutoCloseable {
   Stream<Row> stream() {
     String output = kubectl.output();
     return output.substring(0, output.lastIndexOf('\n') + 1).lines().map(Row::of);
+  }
+
+  Optional<Row> latest() {
+    String output = kubectl.output();
+    int end = output.lastIndexOf('\n');
+    return end < 0
+        ? Optional.empty()
+        : Optional.of(Row.of(output.substring(output.lastIndexOf('\n', end - 1) + 1, end)));
   }
 
   List<Row> lies() {

@@ -15,16 +15,20 @@ import io.kvorum.suite.history.StoreClient;
 import io.kvorum.suite.history.Workload;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 
 /// A StoreCluster that is applied, scaled, hurt and watched with kubectl, while clients write
 /// through all its members.
@@ -74,10 +78,16 @@ final class TrialCluster implements AutoCloseable {
     LocalKubernetes.await(
         "all Pods are ready", SETTLES, () -> kubernetes.endpoints(name).size() == replicas);
     this.endpoints = new AtomicReference<>(kubernetes.endpoints(name));
-    var _ =
-        clock.scheduleWithFixedDelay(
-            () -> endpoints.set(kubernetes.endpoints(name)), 2, 2, TimeUnit.SECONDS);
+    var _ = clock.scheduleWithFixedDelay(this::followEndpoints, 2, 2, TimeUnit.SECONDS);
     this.workload = Workload.start(CLIENTS, "work/", BETWEEN_OPERATIONS, endpoints::get);
+  }
+
+  private void followEndpoints() {
+    try {
+      endpoints.set(kubernetes.endpoints(name));
+    } catch (UncheckedIOException _) {
+      // The next look may succeed; a task that throws is not run again.
+    }
   }
 
   private void tell(String what, long start) {
@@ -88,7 +98,11 @@ final class TrialCluster implements AutoCloseable {
   /// Does something to it, which must end with so many members that are all well.
   void act(String what, int replicas, Act act) throws Exception {
     long start = System.nanoTime();
-    act.run();
+    try {
+      act.run();
+    } catch (AssertionError e) {
+      throw kubernetes.explain(name, e);
+    }
     kubernetes.awaitSettled(name, replicas, SETTLES);
     tell(what, start);
     awaitTruth(replicas);
@@ -172,6 +186,11 @@ final class TrialCluster implements AutoCloseable {
     return kubernetes.storeCluster(name).at(pointer).asText();
   }
 
+  /// Begins to hold its status against what a client sees.
+  Witness witness() {
+    return new Witness(endpoints::get, rows);
+  }
+
   String leader() {
     return field("/status/leader");
   }
@@ -190,7 +209,7 @@ final class TrialCluster implements AutoCloseable {
     return kubernetes.pod(pod).at(pointer).asText();
   }
 
-  String nodeOf(String pod) {
+  private String nodeOf(String pod) {
     return podField(pod, "/spec/nodeName");
   }
 
@@ -208,9 +227,7 @@ final class TrialCluster implements AutoCloseable {
   void killProcess(String pod) {
     String restarts = "/status/containerStatuses/0/restartCount";
     String before = podField(pod, restarts);
-    String container = podField(pod, "/status/containerStatuses/0/containerID");
-    String pid = container.substring(container.lastIndexOf('/') + 1);
-    Program.command("kill", "-9", pid).run(Duration.ofMinutes(2));
+    Program.command("kill", "-9", kubernetes.process(pod)).run(Duration.ofMinutes(2));
     LocalKubernetes.await(
         pod + " is restarted", SETTLES, () -> !podField(pod, restarts).equals(before));
   }
@@ -224,19 +241,27 @@ final class TrialCluster implements AutoCloseable {
   /// From now on a member that may come back is waited for a moment only, and losses may follow
   /// each other at once.
   void replaceSoon() {
-    kubernetes.kubectl(
-        "patch",
-        "kvc",
+    kubernetes.patch(
         name,
-        "--type=merge",
-        "-p",
-        "{\"spec\":{\"failurePolicy\":"
-            + "{\"replaceAfter\":\"1s\",\"minTimeBetweenReplacements\":\"1s\"}}}");
+        "{\"failurePolicy\":{\"replaceAfter\":\"1s\",\"minTimeBetweenReplacements\":\"1s\"}}");
   }
 
-  /// Deletes the node of a Pod, as a cloud does with a machine that is gone.
-  void deleteNodeOf(String pod) {
-    lose(pod, "delete", "node", nodeOf(pod));
+  /// Deletes as many nodes as leave a quorum, as a cloud does with machines that are gone.
+  void deleteNodesOfAMinority() {
+    Map<String, List<String>> byNode =
+        members().stream().collect(Collectors.groupingBy(this::nodeOf));
+    byNode.remove(kubernetes.nodeOfOperator());
+    var lost = new ArrayList<String>();
+    var command = new ArrayList<>(List.of("delete", "node"));
+    byNode.forEach((node, there) -> {
+      if (2 * (lost.size() + there.size()) < members().size()) {
+        lost.addAll(there);
+        command.add(node);
+      }
+    });
+    lose(lost.getFirst(), command.toArray(String[]::new));
+    LocalKubernetes.await(
+        lost + " are replaced", SETTLES, () -> Collections.disjoint(members(), lost));
   }
 
   /// Runs a command of kubectl that costs a member, and waits until another has its place.

@@ -1,0 +1,117 @@
+package io.kvorum.operator.plan;
+
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.observe.Sight;
+import io.kvorum.operator.pods.Settings;
+import io.kvorum.operator.status.Report;
+import io.kvorum.operator.tls.Encryption;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/// Holds the status of a simulated cluster against what is so in its world.
+final class StatusJudge {
+  /// By the number of replicas.
+  private static final List<Settings> SETTINGS =
+      IntStream.rangeClosed(0, 5)
+          .mapToObj(
+              "{\"metadata\":{\"name\":\"demo\",\"namespace\":\"default\"},\"spec\":{\"replicas\":%d}}"
+                  ::formatted)
+          .map(text -> Settings.of(Serialization.unmarshal(text, StoreCluster.class)))
+          .toList();
+
+  private final World world;
+  private final UnaryOperator<Observed> reported;
+  private @Nullable StoreClusterStatus status;
+
+  StatusJudge(World world, UnaryOperator<Observed> reported) {
+    this.world = world;
+    this.reported = reported;
+  }
+
+  /// Makes the status of a look that is fresh. Troubles may wait for the book-keeping before them.
+  void judge(Observed observed, Step step) {
+    report(observed, new Decision(step, List.of()));
+    require(!is("Available") || world.quorumIsWell(), "Available without a quorum");
+    require(
+        !is("Ready")
+            || (world.silentVoters() == 0
+                && world.store.voters().size() >= world.desired.replicas()),
+        "Ready while a member is missing");
+    if (step instanceof Step.Wait && world.desired.replicas() > 0 && !is("Degraded")) {
+      require(
+          observed.members().stream().noneMatch(StatusJudge::fitsNoNode),
+          "all well while a member fits no node");
+      require(
+          observed.members().stream().noneMatch(StatusJudge::losesItsVolume),
+          "all well while a claim is being deleted");
+    }
+  }
+
+  void requireHealthy() {
+    reportNow();
+    require(is("Ready") && !is("Degraded") && !is("Stalled"), "not healthy at rest");
+  }
+
+  void requireStalled() {
+    reportNow();
+    require(is("Stalled"), "nobody is called to a dead end");
+    System.out.println("a world ends Stalled, with its data");
+  }
+
+  private void reportNow() {
+    Observed observed = world.observe();
+    report(observed, Planner.next(world.desired, observed));
+  }
+
+  private static boolean fitsNoNode(Member member) {
+    return stays(member)
+        && member.pod() instanceof PodState.Present pod
+        && pod.trouble() == PodState.Trouble.UNSCHEDULABLE;
+  }
+
+  private static boolean losesItsVolume(Member member) {
+    return stays(member)
+        && member.answers()
+        && member.volume() instanceof Reading.Known<VolumeState>(VolumeState.Present volume)
+        && volume.terminating();
+  }
+
+  private static boolean stays(Member member) {
+    return member.record().phase() != MemberRecord.Phase.GONE
+        && (member.seed() || member.record().memberId() != null);
+  }
+
+  private void report(Observed observed, Decision decision) {
+    Settings settings = SETTINGS.get(world.desired.replicas());
+    // The world's templates are mere names.
+    String template = settings.desired().templates().http();
+    Observed seen =
+        Careless.withPods(
+            reported.apply(observed),
+            pod -> Careless.with(pod, template, pod.trouble(), pod.exitCode()));
+    status =
+        Report.of(
+            settings,
+            new Sight(seen, Map.of(), Map.of(), Encryption.NONE),
+            new Report.Taken(decision.step(), decision.objections(), ""),
+            1L,
+            status);
+  }
+
+  private boolean is(String type) {
+    return Objects.requireNonNull(Objects.requireNonNull(status).conditions()).stream()
+        .anyMatch(each -> each.getType().equals(type) && each.getStatus().equals("True"));
+  }
+
+  private void require(boolean truth, String lie) {
+    if (!truth) {
+      throw new AssertionError(lie + ": " + status);
+    }
+  }
+}
