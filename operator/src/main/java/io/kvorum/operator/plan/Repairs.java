@@ -92,7 +92,7 @@ final class Repairs {
       return delete(member, pod, "it does not run, and there is a newer template to try");
     }
     if (listensOtherwise(s, member, pod)) {
-      return Optional.of(reconnect(s, member, pod));
+      return reconnect(s, member, pod);
     }
     Seat seat = s.seatOf(member);
     if (down && seat != null && cannotJoin(s, seat, pod)) {
@@ -106,25 +106,31 @@ final class Repairs {
     return Optional.empty();
   }
 
-  /// A Pod whose volume would go with it stays, so its URL is taken back until it has a successor.
-  private static Step reconnect(Situation s, Member member, PodState.Present pod) {
+  /// A Pod whose volume would go with it stays, so its URL follows it until it has a successor. One
+  /// that could not be made anew stays, too.
+  private static Optional<Step> reconnect(Situation s, Member member, PodState.Present pod) {
     Seat seat = s.seatOf(member);
-    return seat != null
-            && !seat.listed().learner()
-            && Copies.isDoomed(member)
-            && s.schemeOf(member) == Scheme.HTTPS
-        ? new Step.UpdatePeerUrl(
-            member.name(),
-            seat.listed().id(),
-            s.naming().peerUrl(member.name(), Scheme.HTTP),
-            "its volume is being deleted, so it can't be restarted for TLS")
-        : Copies.withoutPod(member, pod, "its peer URL has changed, and it listens as before");
+    if (seat != null && !seat.listed().learner() && Copies.isDoomed(member)) {
+      return Optional.of(
+          new Step.UpdatePeerUrl(
+              member.name(),
+              seat.listed().id(),
+              otherUrl(s, member),
+              "its volume is being deleted, so it can't be restarted for another peer URL"));
+    }
+    return delete(member, pod, "its peer URL has changed, and it listens as before")
+        .filter(_ -> s.observed().refused().pod().isEmpty());
   }
 
   /// Whether the others dial it in vain. A Pod listens as its URL was when it was made.
   private static boolean listensOtherwise(Situation s, Member member, PodState.Present pod) {
-    Scheme before = s.schemeOf(member) == Scheme.HTTPS ? Scheme.HTTP : Scheme.HTTPS;
-    return pod.initialPeerUrls().contains(s.naming().peerUrl(member.name(), before));
+    return pod.initialPeerUrls().contains(otherUrl(s, member));
+  }
+
+  /// Its peer URL with the scheme that it does not have.
+  private static String otherUrl(Situation s, Member member) {
+    return s.naming()
+        .peerUrl(member.name(), s.schemeOf(member) == Scheme.HTTPS ? Scheme.HTTP : Scheme.HTTPS);
   }
 
   /// Who joins must name exactly the members that are there; who once joined is not asked again.
