@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Properties;
 import org.rocksdb.AbstractEventListener;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
@@ -102,9 +103,17 @@ final class RocksOptions implements AutoCloseable {
         own(
             TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(
                 DELETION_WINDOW, DELETION_TRIGGER, DELETION_RATIO));
-    var options = own(new Options());
+    var options = own(new Options(db, uncachingDeletedFiles()));
     options.setTablePropertiesCollectorFactory(List.of(trigger));
     return options;
+  }
+
+  /// Blocks of deleted files leave the cache, or writes alone would fill it. Java has no setter for
+  /// this; the number is what RocksDB suggests for 99.9 % of the blocks.
+  private ColumnFamilyOptions uncachingDeletedFiles() {
+    var named = new Properties();
+    named.setProperty("uncache_aggressiveness", "300");
+    return own(ColumnFamilyOptions.getColumnFamilyOptionsFromProps(named));
   }
 
   private <T extends RocksObject> T own(T object) {
