@@ -57,7 +57,7 @@ public final class Actor {
   /// refuses is an outcome for the status to tell; when it cannot answer, the caller tries again.
   public Outcome perform(Settings settings, Sight sight, Step step) {
     try {
-      return step.copyTaken().isPresent() && !isUpToDate(settings, sight)
+      return step.mustBeFresh() && !isUpToDate(settings, sight)
           ? new Outcome.NotMade("the cluster's status is another by now")
           : write(settings, sight, step);
     } catch (KubernetesClientException e) {
@@ -69,8 +69,7 @@ public final class Actor {
     }
   }
 
-  /// A copy of the data is taken only on what is so now: a cache may not know yet that the cluster
-  /// was formed.
+  /// Asks the API itself: a cache may not know yet that the cluster was formed.
   private boolean isUpToDate(Settings settings, Sight sight) {
     StoreCluster there =
         client

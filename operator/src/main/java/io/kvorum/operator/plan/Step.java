@@ -13,6 +13,12 @@ public sealed interface Step {
     return Optional.empty();
   }
 
+  /// Whether it is taken only while the cluster's status is the one that it was decided on: a late
+  /// step could take the last copy, or bring back a name that has been given up.
+  default boolean mustBeFresh() {
+    return copyTaken().isPresent() || this instanceof CreateRecord;
+  }
+
   /// An object around the members.
   enum Support {
     PEER_SERVICE,

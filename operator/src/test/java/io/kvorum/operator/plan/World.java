@@ -222,7 +222,9 @@ final class World {
         kubernetes.volumes.keySet().stream().filter(name -> runsAsVoter(name, since)).toList();
     int quorum = Situation.quorum(store.voters().size());
     return running.stream()
-        .filter(name -> running.stream().filter(other -> areLinked(name, other)).count() >= quorum)
+        .filter(name ->
+            running.stream().filter(other -> areLinked(name, other)).limit(quorum).count()
+                >= quorum)
         .map(this::identity)
         .toList();
   }
@@ -500,7 +502,7 @@ final class World {
   }
 
   private void write(Step step, long latchesVersion) {
-    if (step.copyTaken().isPresent() && latchesVersion != kubernetes.latchesVersion) {
+    if (step.mustBeFresh() && latchesVersion != kubernetes.latchesVersion) {
       throw new FakeStore.Refused("the cluster's status is another by now");
     }
     switch (step) {
