@@ -124,7 +124,7 @@ final class Membership {
     Optional<String> successor =
         s.operation()
             .filter(o -> o.kind() == Kind.REPLACE_MEMBER && isNew(s, o.target()))
-            .filter(_ -> s.wasReplaced(failed.name()))
+            .filter(o -> s.wasReplaced(failed.name()) && !isStranded(s, o))
             .map(Latches.Operation::target);
     if (successor.isEmpty()) {
       var replacement = new Latches.Replacement(failed.name(), s.observed().now(), why);
@@ -138,6 +138,19 @@ final class Membership {
         .filter(_ -> verdict instanceof Verdict.Failed)
         .flatMap(name -> place(s, name))
         .orElseGet(() -> new Step.RemoveMember(failed.name(), failed.listed().id(), why));
+  }
+
+  /// Whether a successor's empty volume may tie it to a node that is lost: another one tries anew.
+  private static boolean isStranded(Situation s, Latches.Operation replacement) {
+    Member successor = s.member(replacement.target());
+    return successor != null
+        && successor.pod() instanceof PodState.Present pod
+        && switch (pod.node()) {
+          case READY -> false;
+          case NOT_READY, GONE -> true;
+          case UNBOUND ->
+              s.observed().now().isAfter(replacement.startedAt().plus(LEARNER_START_LIMIT));
+        };
   }
 
   /// What comes before a member is announced to the store: its record, and a place for its data.
@@ -162,6 +175,10 @@ final class Membership {
       case PodState.Absent() ->
           Optional.of(
               Repairs.createPod(s, next, Step.StartsAs.EXISTING, "a node must have room for it"));
+      case PodState.Present pod
+          when !pod.terminating()
+              && (s.renewable(next, pod) || pod.life() == PodState.Life.FINISHED) ->
+          Optional.of(Copies.withoutPod(next, pod, "it is tried with the present template"));
       case PodState.Present pod ->
           pod.node() == PodState.NodeState.READY && pod.trouble() == PodState.Trouble.NONE
               ? Optional.empty()

@@ -12,6 +12,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Worlds made of a seed: the planner converges in each, and each planted bug is found in some.
 final class PlannerWorldsTest {
@@ -22,6 +24,13 @@ final class PlannerWorldsTest {
   @Test
   void converges() {
     Seeds.forEach(SEEDS, random -> new FaultyWorld(random, PlannerWorldsTest::sound, o -> o).run());
+  }
+
+  /// Each of these once found a defect, beyond the seeds that always run.
+  @ParameterizedTest
+  @ValueSource(ints = {475, 4_239, 5_937, 20_901, 39_912, 75_609, 124_639})
+  void rareWorld_converges(int seed) {
+    new FaultyWorld(new SplittableRandom(seed), PlannerWorldsTest::sound, o -> o).run();
   }
 
   @TestFactory

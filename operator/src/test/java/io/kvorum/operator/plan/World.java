@@ -548,7 +548,8 @@ final class World {
 
   /// As `perform`, by the operator that leads: it is patient with members that are down.
   void performInTime(Step step, long latchesVersion) {
-    if (step instanceof Step.RemoveMember remove) {
+    boolean refused = step.mustBeFresh() && latchesVersion != kubernetes.latchesVersion;
+    if (step instanceof Step.RemoveMember remove && !refused) {
       checkPatience(remove);
     }
     if (step instanceof Step.SaveLatches(Latches next, var _)
