@@ -43,7 +43,7 @@ final class ClusterReconcilerTest {
       new KubernetesMockServer(
           new Context(), new MockWebServer(), new HashMap<>(), new Api(), false);
 
-  private record Mishap(String request, MockResponse answer) {}
+  record Mishap(String request, MockResponse answer) {}
 
   private final class Api extends KubernetesCrudDispatcher {
     Api() {
@@ -61,7 +61,7 @@ final class ClusterReconcilerTest {
     @Override
     public MockResponse dispatch(RecordedRequest request) {
       String line = request.getMethod() + " " + request.getPath();
-      for (Mishap mishap : mishaps) {
+      for (Mishap mishap : List.copyOf(mishaps)) {
         if (line.matches(mishap.request()) && mishaps.remove(mishap)) {
           return mishap.answer();
         }
