@@ -78,8 +78,10 @@ public final class WatchHub implements StateObserver {
   private final Mailbox<Runnable> mailbox = new Mailbox<>(Integer.MAX_VALUE);
   private final AtomicLong queuedBytes = new AtomicLong();
 
-  /// The memory of watchers, and of wishes that wait for this thread.
+  /// The memory of watchers, and that of wishes that wait for this thread.
   private final AtomicLong watcherBytes = new AtomicLong();
+
+  private final AtomicLong wishBytes = new AtomicLong();
 
   private final StageThread thread;
 
@@ -300,14 +302,15 @@ public final class WatchHub implements StateObserver {
 
   void create(Create create) {
     long bytes = create.wish().bytes();
-    if (watcherBytes.addAndGet(bytes) > settings.memoryBytes()) {
-      watcherBytes.addAndGet(-bytes);
+    // A quarter more than watchers get: some of them may have left when the wish has its turn.
+    if (wishBytes.addAndGet(bytes) + watcherBytes.get() > settings.memoryBytes() / 4 * 5) {
+      wishBytes.addAndGet(-bytes);
       refuse(create.stream(), NO_MEMORY);
       return;
     }
     post(() -> {
       doCreate(create);
-      watcherBytes.addAndGet(-bytes);
+      wishBytes.addAndGet(-bytes);
     });
   }
 
@@ -362,7 +365,8 @@ public final class WatchHub implements StateObserver {
       return;
     }
     // A stream leaves as much free as it holds already, so that one can't shut out the others.
-    if (watcherBytes.get() > settings.memoryBytes() - stream.watcherBytes()) {
+    if (watcherBytes.get() + create.wish().bytes()
+        > settings.memoryBytes() - stream.watcherBytes()) {
       doRefuse(stream, NO_MEMORY);
       return;
     }

@@ -17,7 +17,7 @@ final class WatchMemoryTest {
     var gone = hand.new Client();
     hand.hub.closed(gone.stream);
     String key = "k".repeat(1 << 20);
-    for (int i = 0; i < 32; i++) {
+    for (int i = 0; i < 40; i++) {
       gone.watch(key, "", 0);
     }
     var client = hand.new Client();
