@@ -220,8 +220,8 @@ public final class Observer {
     return new Reading.Unknown<>(why);
   }
 
-  /// What members without a leader remember. Each may lack the latest change, and no URL ever goes
-  /// back from https.
+  /// What members without a leader remember. Each may lack the latest change, so https wins: a URL
+  /// goes back only for a member that is about to leave.
   private Map<String, String> lastUrls(
       Map<String, StatusOutcome> statuses, Map<String, Endpoint> endpoints) {
     var urls = new TreeMap<String, String>();

@@ -56,7 +56,7 @@ final class Updates {
         && s.renewable(seat.member(), pod);
   }
 
-  /// No URL goes back from https: a member without the files could not dial the others.
+  /// No edit takes a URL back from https: a member without the files could not dial the others.
   private static boolean otherScheme(Situation s, Seat seat) {
     return Scheme.of(seat.listed().peerUrl()) == Scheme.HTTP
         && s.desired().peerScheme() == Scheme.HTTPS;

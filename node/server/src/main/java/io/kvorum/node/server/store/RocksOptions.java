@@ -109,7 +109,7 @@ final class RocksOptions implements AutoCloseable {
   }
 
   /// Blocks of deleted files leave the cache, or writes alone would fill it. Java has no setter for
-  /// this; the number is what RocksDB suggests for 99.9 % of the blocks.
+  /// this; the higher the number, the longer RocksDB looks for them.
   private ColumnFamilyOptions uncachingDeletedFiles() {
     var named = new Properties();
     named.setProperty("uncache_aggressiveness", "300");
