@@ -82,12 +82,14 @@ public record MemberConfig(
   /// @param listen sockets of the peer port
   /// @param advertiseUrls peer URLs it is known by
   /// @param reusePort whether other processes may listen on the same sockets
+  /// @param plain whether the peer port speaks plaintext
   /// @param secure whether the peer port speaks TLS; peers are dialled as their URLs say
   /// @param tls absent: neither listening nor dialling can be secure
   public record Peers(
       List<InetSocketAddress> listen,
       boolean reusePort,
       List<URI> advertiseUrls,
+      boolean plain,
       boolean secure,
       Optional<PeerTls> tls) {
     public Peers {
@@ -97,7 +99,7 @@ public record MemberConfig(
 
     /// Whether the peer port serves somebody who shows no certificate.
     boolean isOpen() {
-      return !secure
+      return plain
           || tls.flatMap(PeerTls::accepting).filter(AcceptingTls::requiresCertificate).isEmpty();
     }
   }

@@ -36,7 +36,8 @@ final class MemberConfigs {
         config.listen().peerUrls().stream().map(Listener::networkAddress).distinct().toList(),
         config.listen().reusePort(),
         config.cluster().advertisePeerUrls().stream().map(url -> URI.create(url.text())).toList(),
-        config.listen().peerUrls().getFirst().secure(),
+        config.listen().peerUrls().stream().anyMatch(url -> !url.secure()),
+        config.listen().peerUrls().stream().anyMatch(Url::secure),
         tls.peers());
   }
 }

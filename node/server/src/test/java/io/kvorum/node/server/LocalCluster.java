@@ -232,6 +232,7 @@ public final class LocalCluster implements AutoCloseable {
               List.of(new InetSocketAddress(address, PEER_PORT)),
               false,
               List.of(URI.create(peerUrl())),
+              true,
               false,
               Optional.empty()),
           List.of("http://" + endpoint()),

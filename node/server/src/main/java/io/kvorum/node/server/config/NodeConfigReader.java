@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /// Reads a command line and an environment into what shall be done: run, or print and exit.
 public final class NodeConfigReader {
@@ -115,12 +116,18 @@ public final class NodeConfigReader {
 
   private NodeConfig.Listen listen() {
     List<Url> peers = settings.value(MemberFlags.LISTEN_PEER_URLS);
-    if (peers.stream().map(Url::secure).distinct().count() > 1) {
+    var schemesBySocket =
+        peers.stream()
+            .collect(
+                Collectors.groupingBy(
+                    url -> url.host() + ":" + url.port(),
+                    Collectors.mapping(Url::secure, Collectors.toSet())));
+    if (schemesBySocket.values().stream().distinct().count() > 1) {
       throw configuration(
           settings.subject(MemberFlags.LISTEN_PEER_URLS)
               + "="
               + Url.join(peers)
-              + " mixes http and https: use one of them");
+              + " mixes http and https: use one of them, or both for every address");
     }
     return new NodeConfig.Listen(
         bindable(MemberFlags.LISTEN_PEER_URLS),

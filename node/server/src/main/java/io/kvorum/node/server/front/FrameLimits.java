@@ -81,8 +81,10 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
 
   /// The protocol of a port for gRPC alone, within the limits.
   ///
-  /// @param tls null: plaintext
-  public static ServerCredentials credentials(@Nullable SslContext tls, int maxMessageBytes) {
+  /// @param tls null: plaintext alone
+  /// @param plain whether plaintext is spoken, too
+  public static ServerCredentials credentials(
+      @Nullable SslContext tls, boolean plain, int maxMessageBytes) {
     // Members are never told to come back later; their port bounds what has arrived.
     var endless = new RequestMemory(Long.MAX_VALUE);
     ProtocolNegotiator usual =
@@ -100,7 +102,9 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
           public ChannelHandler newHandler(GrpcHttp2ConnectionHandler handler) {
             MessageLengths.install(handler, maxMessageBytes, endless);
             install(handler);
-            return usual.newHandler(handler);
+            return tls != null && plain
+                ? new PlainOrTls(handler, usual)
+                : usual.newHandler(handler);
           }
 
           @Override

@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /// Decides, in an accepted connection's own pipeline, which protocol it speaks. With [FrameLimits]
-/// the only class that knows grpc-netty's internals.
+/// and [PlainOrTls] the only class that knows grpc-netty's internals.
 ///
 /// ```
 /// plaintext:  first byte is that of a handshake  -> closed, as by etcd
@@ -51,7 +51,7 @@ final class PortProtocols {
   private static final int MAX_UNDECIDED = 4_096;
 
   /// The first byte of every connection by TLS, and of none by HTTP.
-  private static final int TLS_HANDSHAKE = 22;
+  static final int TLS_HANDSHAKE = 22;
 
   private final @Nullable HttpPages pages;
   private final Http1Connections http1;

@@ -14,14 +14,20 @@ final class PeerCertificates extends ServerTransportFilter {
   static final Attributes.Key<String> REFUSAL = Attributes.Key.create("certificate-refusal");
 
   private final AcceptingTls tls;
+  private final boolean plain;
 
-  PeerCertificates(AcceptingTls tls) {
+  /// @param plain whether the port takes connections without TLS, too
+  PeerCertificates(AcceptingTls tls, boolean plain) {
     this.tls = tls;
+    this.plain = plain;
   }
 
   @Override
   public Attributes transportReady(Attributes attributes) {
     SSLSession session = attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    if (session == null && plain) {
+      return attributes;
+    }
     String refusal =
         session == null
             ? "no TLS"

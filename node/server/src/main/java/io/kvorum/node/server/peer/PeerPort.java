@@ -112,7 +112,9 @@ public final class PeerPort implements AutoCloseable {
             NettyServerBuilder.forAddress(
                 listen.next(),
                 FrameLimits.credentials(
-                    tls == null ? null : new RenewingSslContext(tls::context), maxMessageBytes())),
+                    tls == null ? null : new RenewingSslContext(tls::context),
+                    config.plain(),
+                    maxMessageBytes())),
             MAX_CALLS);
     listen.forEachRemaining(builder::addListenAddress);
     builder
@@ -132,7 +134,7 @@ public final class PeerPort implements AutoCloseable {
       builder.withOption(EpollChannelOption.SO_REUSEPORT, true);
     }
     if (tls != null) {
-      builder.addTransportFilter(new PeerCertificates(tls));
+      builder.addTransportFilter(new PeerCertificates(tls, config.plain()));
     }
     return builder;
   }

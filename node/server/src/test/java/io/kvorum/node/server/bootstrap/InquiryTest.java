@@ -109,7 +109,8 @@ final class InquiryTest {
         new InetSocketAddress(InetAddress.ofLiteral(Loopback.next(PORT)), PORT);
     private final PeerPort port =
         new PeerPort(
-            new MemberConfig.Peers(List.of(address), false, List.of(), false, Optional.empty()),
+            new MemberConfig.Peers(
+                List.of(address), false, List.of(), true, false, Optional.empty()),
             1_500_000);
 
     String url() {

@@ -98,7 +98,7 @@ final class PeerCertificatesTest {
         };
     return NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
         .sslContext(tls.context())
-        .addTransportFilter(new PeerCertificates(tls))
+        .addTransportFilter(new PeerCertificates(tls, false))
         .addService(
             ServerInterceptors.intercept(
                 service, new PeerGate(1, new MemberId(1), _ -> false, _ -> true)))

@@ -35,11 +35,12 @@ final class PeerLinkTest {
       new InetSocketAddress(InetAddress.ofLiteral(Loopback.next(PORT)), PORT);
   private final PeerPort member =
       new PeerPort(
-          new MemberConfig.Peers(List.of(address), false, List.of(), false, Optional.empty()),
+          new MemberConfig.Peers(List.of(address), false, List.of(), true, false, Optional.empty()),
           1_500_000);
   private final PeerPort own =
       new PeerPort(
-          new MemberConfig.Peers(List.of(), false, List.of(), false, Optional.empty()), 1_500_000);
+          new MemberConfig.Peers(List.of(), false, List.of(), true, false, Optional.empty()),
+          1_500_000);
   private final BlockingQueue<StreamObserver<Welcome>> streams = new LinkedBlockingQueue<>();
   private final BlockingQueue<String> told = new LinkedBlockingQueue<>();
 
