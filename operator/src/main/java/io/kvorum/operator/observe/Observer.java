@@ -1,13 +1,16 @@
 package io.kvorum.operator.observe;
 
 import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.IntOrString;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.operator.plan.Health;
 import io.kvorum.operator.plan.Latches;
@@ -36,7 +39,6 @@ import io.kvorum.operator.tls.Encryption;
 import io.kvorum.operator.tls.Secrets;
 import java.net.URI;
 import java.time.Clock;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -57,9 +59,6 @@ public final class Observer {
 
   /// Candidates for the member list that are asked before it counts as unknown.
   private static final int LIST_ATTEMPTS = 2;
-
-  /// A Pod that is still being made by then may lack something.
-  private static final Duration SLOW_TO_START = Duration.ofSeconds(45);
 
   private final KubernetesClient client;
   private final ClusterState caches;
@@ -115,6 +114,9 @@ public final class Observer {
             list instanceof Reading.Unknown<List<ListedMember>>
                 ? lastUrls(statuses, endpoints)
                 : Map.of(),
+            Optional.ofNullable(cluster.getStatus())
+                .map(StoreClusterStatus::votingMembers)
+                .orElse(0),
             clusterId(statuses),
             leftovers(settings, records, pods, volumes),
             new Observed.Refused(
@@ -220,8 +222,8 @@ public final class Observer {
     return new Reading.Unknown<>(why);
   }
 
-  /// What members without a leader remember. Each may lack the latest change, so https wins: a URL
-  /// goes back only for a member that is about to leave.
+  /// What members without a leader remember. Each may lack the latest change, so https wins: no URL
+  /// goes back.
   private Map<String, String> lastUrls(
       Map<String, StatusOutcome> statuses, Map<String, Endpoint> endpoints) {
     var urls = new TreeMap<String, String>();
@@ -302,7 +304,8 @@ public final class Observer {
       return new PodState.Absent();
     }
     String node = pod.getSpec() == null ? null : pod.getSpec().getNodeName();
-    return Pods.state(settings, pod, node == null ? Optional.empty() : caches.node(node));
+    return Pods.state(
+        settings, pod, node == null ? Optional.empty() : caches.node(node), clock.instant());
   }
 
   /// A volume that the cache does not show is asked for once more: a cache may be behind, and holds
@@ -333,13 +336,25 @@ public final class Observer {
       return new VolumeState.Foreign();
     }
     String phase = claim.getStatus() == null ? "" : claim.getStatus().getPhase();
-    var requests = claim.getSpec().getResources().getRequests();
-    var size = requests == null ? null : requests.get("storage");
     return new VolumeState.Present(
         claim.getMetadata().getUid(),
         claim.getMetadata().getDeletionTimestamp() != null,
         "Lost".equals(phase),
-        size == null ? 0 : Settings.bytes(size.toString()));
+        bytes(claim.getSpec().getResources().getRequests()),
+        bytes(claim.getStatus() == null ? null : claim.getStatus().getCapacity()));
+  }
+
+  private static long bytes(@Nullable Map<String, Quantity> resources) {
+    Quantity size = resources == null ? null : resources.get("storage");
+    return size == null ? 0 : Settings.bytes(size.toString());
+  }
+
+  /// A claim that was never bound holds nothing, and no Pod can have one that is being deleted.
+  private static boolean mayHoldData(PersistentVolumeClaim claim) {
+    return claim.getMetadata().getDeletionTimestamp() == null
+        && (claim.getStatus() == null
+            || !"Pending".equals(claim.getStatus().getPhase())
+            || claim.getSpec().getVolumeName() != null);
   }
 
   private Observed.Supports supports(
@@ -405,6 +420,7 @@ public final class Observer {
     for (var volume : volumes.entrySet()) {
       highest = Math.max(highest, settings.naming().serial(volume.getKey()).orElse(0));
       if (!records.containsKey(volume.getKey())
+          && mayHoldData(volume.getValue())
           && Labels.areOf(settings, volume.getValue().getMetadata().getLabels())) {
         orphans.add(volume.getKey());
       }
@@ -427,7 +443,7 @@ public final class Observer {
         records.stream().anyMatch(record -> ClusterObjects.isOrphan(settings, record)),
         List.copyOf(
             volumes.stream()
-                .filter(volume -> ClusterObjects.isOrphan(settings, volume))
+                .filter(volume -> ClusterObjects.isOrphan(settings, volume) && mayHoldData(volume))
                 .collect(
                     Collectors.groupingBy(
                         Labels::clusterOf,
@@ -437,7 +453,7 @@ public final class Observer {
                 .values()));
   }
 
-  private static Map<String, Sight.Details> details(
+  private Map<String, Sight.Details> details(
       Map<String, Pod> pods, Map<String, StatusOutcome> statuses, Instant now) {
     var details = new TreeMap<String, Sight.Details>();
     pods.forEach((name, pod) -> {
@@ -456,9 +472,32 @@ public final class Observer {
     return details;
   }
 
-  private static String trouble(Pod pod, boolean answers, Instant now) {
-    String own = answers ? "" : Pods.words(pod);
-    boolean slow = now.isAfter(Pods.readinessSince(pod).plus(SLOW_TO_START));
+  private String trouble(Pod pod, boolean answers, Instant now) {
+    String own = answers || Pods.awaitsVolume(pod, now) ? "" : Pods.words(pod);
+    boolean slow = now.isAfter(Pods.readinessSince(pod).plus(Pods.SLOW_TO_START));
+    if (own.isEmpty() && slow && Pods.isBeingCreated(pod)) {
+      own = latestWarning(pod);
+    }
     return own.isEmpty() ? Pods.otherContainer(pod, slow) : own;
+  }
+
+  /// A kubelet tells only by an event that it can't mount a volume. Empty if there is none to read.
+  private String latestWarning(Pod pod) {
+    try {
+      return client
+          .v1()
+          .events()
+          .inNamespace(pod.getMetadata().getNamespace())
+          .withField("involvedObject.uid", pod.getMetadata().getUid())
+          .list()
+          .getItems()
+          .stream()
+          .filter(event -> "Warning".equals(event.getType()) && event.getLastTimestamp() != null)
+          .max(Comparator.comparing(Event::getLastTimestamp))
+          .map(Event::getMessage)
+          .orElse("");
+    } catch (KubernetesClientException _) {
+      return "";
+    }
   }
 }

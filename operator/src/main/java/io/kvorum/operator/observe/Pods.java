@@ -16,6 +16,7 @@ import io.kvorum.operator.plan.PodState.Trouble;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.pods.Settings;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Map;
@@ -35,9 +36,15 @@ final class Pods {
   private static final Set<String> CONFIGURATION_TROUBLES =
       Set.of("CreateContainerConfigError", "CreateContainerError", "RunContainerError");
 
+  /// A Pod that is still being made by then may lack something.
+  static final Duration SLOW_TO_START = Duration.ofSeconds(45);
+
+  /// Long enough for an image to be pulled, or a volume to be attached or detached.
+  private static final Duration OVERDUE = Duration.ofMinutes(5);
+
   private Pods() {}
 
-  static PodState.Present state(Settings settings, Pod pod, Optional<Node> node) {
+  static PodState.Present state(Settings settings, Pod pod, Optional<Node> node, Instant now) {
     boolean ready = isReady(pod);
     return new PodState.Present(
         pod.getMetadata().getUid(),
@@ -47,7 +54,7 @@ final class Pods {
         PodTemplate.identity(settings, pod),
         Role.VOTER.text().equals(label(pod, Labels.ROLE)) ? Role.VOTER : Role.LEARNER,
         nodeState(pod, node),
-        trouble(pod),
+        trouble(pod, now),
         ready ? 0 : container(pod).map(ContainerStatus::getRestartCount).orElse(0),
         exitCode(pod),
         initialPeerUrls(pod),
@@ -116,11 +123,11 @@ final class Pods {
     return ready ? NodeState.READY : NodeState.NOT_READY;
   }
 
-  private static Trouble trouble(Pod pod) {
+  private static Trouble trouble(Pod pod, Instant now) {
     if (pod.getStatus() != null && "Evicted".equals(pod.getStatus().getReason())) {
       return Trouble.EVICTED;
     }
-    if (hasCondition(pod, "PodScheduled", "False", "Unschedulable")) {
+    if (hasCondition(pod, "PodScheduled", "False", "Unschedulable") && !awaitsVolume(pod, now)) {
       return Trouble.UNSCHEDULABLE;
     }
     Optional<ContainerStatus> container = container(pod);
@@ -136,10 +143,31 @@ final class Pods {
     if (CONFIGURATION_TROUBLES.contains(waiting)) {
       return Trouble.CONFIGURATION;
     }
+    if (dueAt(pod).filter(due -> now.isAfter(due.plus(OVERDUE))).isPresent()) {
+      return Trouble.STUCK;
+    }
     return end(container).filter(e -> "OOMKilled".equals(e.getReason())).isPresent()
             && !isReady(pod)
         ? Trouble.OUT_OF_MEMORY
         : Trouble.NONE;
+  }
+
+  /// The scheduler refuses every new Pod until its volume is provisioned.
+  static boolean awaitsVolume(Pod pod, Instant now) {
+    return words(pod).contains("unbound immediate PersistentVolumeClaims")
+        && now.isBefore(created(pod).plus(SLOW_TO_START));
+  }
+
+  /// The end of its grace period, or since when it could have started; empty if it runs.
+  private static Optional<Instant> dueAt(Pod pod) {
+    return Optional.ofNullable(pod.getMetadata().getDeletionTimestamp())
+        .map(Instant::parse)
+        .or(() -> Optional.of(readinessSince(pod)).filter(_ -> isBeingCreated(pod)));
+  }
+
+  /// Whether a node has taken it and has not started its containers yet.
+  static boolean isBeingCreated(Pod pod) {
+    return life(pod) == Life.PENDING && hasCondition(pod, "PodScheduled", "True", null);
   }
 
   /// Since when it is ready, or not.

@@ -50,7 +50,10 @@ final class Bootstrap {
       return s.createVolume(seed.name());
     }
     if (!Copies.dataIsThere(seed)) {
-      return startAgain(s, seed);
+      return startAgain(s, seed, "it lost its volume before the cluster was formed");
+    }
+    if (s.asksForAnotherSize(seed)) {
+      return startAgain(s, seed, "its volume claim asks for another size than spec.storage.size");
     }
     return switch (seed.pod()) {
       case PodState.Absent() when !s.observed().refused().pod().isEmpty() ->
@@ -63,12 +66,11 @@ final class Bootstrap {
   }
 
   /// Nobody was told yet that there is a cluster, so nothing is lost with the first volume.
-  private static Step startAgain(Situation s, Member seed) {
+  private static Step startAgain(Situation s, Member seed, String why) {
     if (s.operation().isPresent()) {
-      return new Step.SaveLatches(
-          s.latches().finished(), seed.name() + " lost its volume before the cluster was formed");
+      return new Step.SaveLatches(s.latches().finished(), seed.name() + ": " + why);
     }
-    return Records.clearAway(seed, false, "it lost its volume before the cluster was formed");
+    return Records.clearAway(seed, false, why);
   }
 
   private static Step await(Situation s, Member seed, PodState.Present pod) {

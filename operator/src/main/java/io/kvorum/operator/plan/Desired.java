@@ -6,9 +6,11 @@ import java.util.List;
 /// What the owner wants, with all defaults filled in.
 ///
 /// `templates` identify the Pod a member shall have, one for each scheme its peer URL can have.
+/// `maxLearners` is how many learners the members take at a time.
 public record Desired(
     Naming naming,
     int replicas,
+    int maxLearners,
     boolean paused,
     Scheme peerScheme,
     Templates templates,

@@ -27,7 +27,9 @@ final class Diagnosis {
 
   Verdict of(Member member) {
     return switch (member.health()) {
-      case Health.WrongCluster(var id) -> new Verdict.DataGone("it answers for cluster " + id);
+      case Health.WrongCluster(var id) when runs(member) ->
+          new Verdict.DataGone("it answers for cluster " + id);
+      case Health.WrongCluster _ -> ofSilent(member);
       case Health.Up up when isAnother(member, up) ->
           new Verdict.Recovering("another member answers at its address");
       case Health.Up up ->
@@ -37,6 +39,13 @@ final class Diagnosis {
                   : "it does not know yet that it is a voter");
       case Health.Silent _ -> ofSilent(member);
     };
+  }
+
+  /// The address of a Pod that does not run may be another Pod's by now.
+  private static boolean runs(Member member) {
+    return member.isReady()
+        && member.pod() instanceof PodState.Present pod
+        && pod.node() == NodeState.READY;
   }
 
   private static boolean isAnother(Member member, Health.Up up) {
@@ -64,8 +73,7 @@ final class Diagnosis {
     boolean mayLackVolume =
         !Copies.isForeign(member)
             && member.record().volumeUid() == null
-            && member.record().phase() != MemberRecord.Phase.VOTER
-            && member.record().phase() != MemberRecord.Phase.SUSPECT;
+            && !member.record().phase().votes();
     if (mayLackVolume) {
       return "";
     }
@@ -97,10 +105,12 @@ final class Diagnosis {
     }
     return switch (pod.trouble()) {
       case UNSCHEDULABLE -> nodeLost("no node can take its Pod");
-      case IMAGE -> new Verdict.NeverReplaced("its image cannot be pulled");
-      case CONFIGURATION -> new Verdict.NeverReplaced("its container cannot be configured");
-      case OUT_OF_MEMORY -> new Verdict.NeverReplaced("it ran out of memory");
+      case IMAGE -> new Verdict.NeedsOwner("its image cannot be pulled");
+      case CONFIGURATION -> new Verdict.NeedsOwner("its container cannot be configured");
+      case OUT_OF_MEMORY -> new Verdict.NeedsOwner("it ran out of memory");
       case EVICTED -> new Verdict.NeverReplaced("its Pod was evicted");
+      case STUCK ->
+          new Verdict.Failed(pod.terminating() ? "its Pod does not end" : "its Pod does not start");
       case NONE -> ofTroubleFree(pod);
     };
   }
@@ -108,28 +118,27 @@ final class Diagnosis {
   private Verdict nodeLost(String why) {
     return desired.failurePolicy().replaceWhenNodeLost()
         ? new Verdict.Failed(why)
-        : new Verdict.NeverReplaced(why + ", and failurePolicy.nodeLost is Wait");
+        : new Verdict.NeedsOwner(why + ", and failurePolicy.nodeLost is Wait");
   }
 
   private Verdict ofTroubleFree(PodState.Present pod) {
     if (pod.terminating()) {
-      return new Verdict.Failed("its Pod is ending");
+      return new Verdict.Recovering("its Pod is ending");
     }
     if (pod.ready()) {
       return new Verdict.NeverReplaced(
           "Kubernetes finds it ready and the operator cannot reach it");
     }
-    if (EXIT_DAMAGED.contains(pod.exitCode().orElse(0))
-        && provenTemplates.contains(pod.template())) {
+    if (EXIT_DAMAGED.contains(pod.exitCode().orElse(0))) {
       return new Verdict.Failed("its data is damaged");
     }
     if (pod.restarts() < desired.failurePolicy().crashLoopRestarts()) {
       return new Verdict.Recovering("it starts");
     }
+    String why = "it restarts again and again";
     return provenTemplates.contains(pod.template())
-        ? new Verdict.Failed("it restarts again and again")
-        : new Verdict.NeverReplaced(
-            "it restarts again and again, with settings no healthy member runs with");
+        ? new Verdict.Failed(why)
+        : new Verdict.NeedsOwner(why + ", with settings no healthy member runs with");
   }
 
   /// The proof text of a member, if its template counts as proof.

@@ -18,6 +18,20 @@ public record Member(
     return pod instanceof PodState.Present there ? there.zone() : "";
   }
 
+  /// Whether Kubernetes leads clients to its Pod.
+  public boolean isReady() {
+    return pod instanceof PodState.Present there && there.ready() && !there.terminating();
+  }
+
+  /// Whether it answers and sees no leader, for longer than its readiness probe bears.
+  public boolean isCutOff() {
+    return answers() && !seesLeader() && !isReady();
+  }
+
+  public boolean seesLeader() {
+    return health instanceof Health.Up up && !up.leaderId().isEmpty();
+  }
+
   public boolean answers() {
     return health instanceof Health.Up;
   }

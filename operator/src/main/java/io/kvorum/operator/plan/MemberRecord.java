@@ -58,6 +58,11 @@ public record MemberRecord(
       this.text = text;
     }
 
+    /// Whether the store counted it as a voter when it was last asked.
+    boolean votes() {
+      return this == VOTER || this == SUSPECT;
+    }
+
     public String text() {
       return text;
     }

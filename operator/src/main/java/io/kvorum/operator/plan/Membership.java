@@ -90,6 +90,7 @@ final class Membership {
     return switch (s.verdict(seat)) {
       case Verdict.Recovering _ -> false;
       case Verdict.NeverReplaced _ -> false;
+      case Verdict.NeedsOwner _ -> false;
       case Verdict.DataGone _ -> true;
       case Verdict.Failed _ -> waitedLongEnough(s, seat);
     };
@@ -135,9 +136,19 @@ final class Membership {
           "takes the place of " + failed.name() + ": " + why);
     }
     return Optional.of(successor.get())
-        .filter(_ -> verdict instanceof Verdict.Failed)
+        .filter(_ -> verdict instanceof Verdict.Failed && !freesItsPlace(failed))
         .flatMap(name -> place(s, name))
         .orElseGet(() -> new Step.RemoveMember(failed.name(), failed.listed().id(), why));
+  }
+
+  /// Whether its container runs and fails where others do not. Its successor may need the room that
+  /// its Pod takes, on a node or in a quota.
+  private static boolean freesItsPlace(Seat failed) {
+    return failed.member() != null
+        && failed.member().pod() instanceof PodState.Present pod
+        && pod.node() == PodState.NodeState.READY
+        && pod.life() == PodState.Life.RUNNING
+        && !pod.terminating();
   }
 
   /// Whether a successor's empty volume may tie it to a node that is lost: another one tries anew.
@@ -164,7 +175,7 @@ final class Membership {
     return next.record().volumeUid() == null ? Optional.of(s.createVolume(name)) : Optional.empty();
   }
 
-  /// What is left to do until a node has taken the Pod of a member that is not announced yet.
+  /// What is left to do until a node has started the Pod of a member that is not announced yet.
   private static Optional<Step> place(Situation s, String name) {
     Optional<Step> step = prepare(s, name);
     Member next = s.member(name);
@@ -180,7 +191,9 @@ final class Membership {
               && (s.renewable(next, pod) || pod.life() == PodState.Life.FINISHED) ->
           Optional.of(Copies.withoutPod(next, pod, "it is tried with the present template"));
       case PodState.Present pod ->
-          pod.node() == PodState.NodeState.READY && pod.trouble() == PodState.Trouble.NONE
+          pod.node() == PodState.NodeState.READY
+                  && pod.life() == PodState.Life.RUNNING
+                  && pod.trouble() == PodState.Trouble.NONE
               ? Optional.empty()
               : Optional.of(new Step.Wait(name + " would take its place, and does not start"));
     };
@@ -188,13 +201,28 @@ final class Membership {
 
   /// A learner is promoted as soon as the store agrees, or taken away when it is of no use.
   static Optional<Step> bringLearnerIn(Situation s) {
-    for (Seat learner : s.learners()) {
-      return Optional.of(
-          learner.member() == null
-              ? new Step.Wait("learner " + learner.name() + " was added by somebody else")
-              : bringIn(s, learner, learner.member()));
+    if (s.awaitsSecondLearner()) {
+      return Optional.empty();
     }
-    return Optional.empty();
+    List<Step> steps =
+        s.learners().stream()
+            .sorted(Comparator.comparingInt(Situation::serial))
+            .flatMap(learner -> bringIn(s, learner).stream())
+            .toList();
+    return steps.stream()
+        .filter(step -> !(step instanceof Step.Wait))
+        .findFirst()
+        .or(() -> steps.stream().findFirst());
+  }
+
+  /// Somebody else's learner is theirs, and in the way only of ours.
+  private static Optional<Step> bringIn(Situation s, Seat learner) {
+    if (learner.member() != null) {
+      return Optional.of(bringIn(s, learner, learner.member()));
+    }
+    return s.ownVoters().size() < s.wanted()
+        ? Optional.of(new Step.Wait("learner " + learner.name() + " was added by somebody else"))
+        : Optional.empty();
   }
 
   private static Step bringIn(Situation s, Seat seat, Member learner) {
@@ -230,6 +258,9 @@ final class Membership {
     if (Copies.isDoomed(learner)) {
       return "its volume is being deleted";
     }
+    if (s.asksForAnotherSize(learner)) {
+      return "its volume claim asks for another size than spec.storage.size";
+    }
     if (seat.well()) {
       return "";
     }
@@ -239,7 +270,7 @@ final class Membership {
     // By the operator's own clock where possible: that of the API server may differ.
     Instant limit =
         s.operation()
-            .filter(_ -> isBroughtIn(s, learner.name()))
+            .filter(o -> o.kind() == Kind.ADD_MEMBER || o.kind() == Kind.REPLACE_MEMBER)
             .map(Latches.Operation::startedAt)
             .orElse(learner.createdAt())
             .plus(LEARNER_START_LIMIT);
@@ -252,8 +283,10 @@ final class Membership {
     return isBroughtIn(s, name) ? step : s.begin(Kind.ADD_MEMBER, name, reason);
   }
 
+  /// Two learners share the operation of either.
   private static boolean isBroughtIn(Situation s, String name) {
-    return s.operationIs(Kind.ADD_MEMBER, name) || s.operationIs(Kind.REPLACE_MEMBER, name);
+    return s.operationIs(Kind.REPLACE_MEMBER, name)
+        || s.learners().stream().anyMatch(seat -> s.operationIs(Kind.ADD_MEMBER, seat.name()));
   }
 
   /// Nothing new is begun while a voter is not well, for whatever reason.

@@ -9,7 +9,8 @@ import java.util.stream.Stream;
 /// Everything seen of a cluster in one look.
 ///
 /// `members` are those with a record, by serial; `membership` is the store's own linearizable list.
-/// While that is unknown, `lastUrls` are the peer URLs as members remember them, by member ID.
+/// While that is unknown, `lastUrls` are the peer URLs as members remember them, by member ID, and
+/// `lastVoters` is how many voters the list had when it was last read.
 public record Observed(
     Instant now,
     Latches latches,
@@ -17,6 +18,7 @@ public record Observed(
     List<Member> members,
     Reading<List<Listed>> membership,
     Map<String, String> lastUrls,
+    int lastVoters,
     String clusterId,
     Leftovers leftovers,
     Refused refused) {

@@ -1,5 +1,6 @@
 package io.kvorum.operator.plan;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -42,11 +43,15 @@ public final class Planner {
           Records::adopt,
           Membership::removeSurplus,
           Membership::replaceFailed,
+          Updates::renewBeforeGrowth,
           Membership::bringLearnerIn,
           Membership::settle,
           Membership::add,
           Updates::renew,
           Planner::finish);
+
+  /// A member that has not answered by then is not about to join.
+  private static final Duration JOINS_WITHIN = Duration.ofMinutes(2);
 
   private Planner() {}
 
@@ -143,12 +148,21 @@ public final class Planner {
     if (!s.listKnown() && s.latches().bootstrapped()) {
       return Optional.empty();
     }
-    int voters = Math.max(s.voters().size(), Math.max(1, s.desired().replicas()));
+    int voters = Math.max(s.voters().size(), grows(s) ? Math.max(1, s.desired().replicas()) : 1);
     int wanted = Math.min(Situation.quorum(voters), voters - 1);
     return s.observed().supports().disruptionBudget().equals(OptionalInt.of(wanted))
         ? Optional.empty()
         : Optional.of(
-            support(Step.Support.DISRUPTION_BUDGET, wanted, "so many voters stay in a drain"));
+            support(
+                Step.Support.DISRUPTION_BUDGET, wanted, "these voters must stay during a drain"));
+  }
+
+  /// Whether missing voters are about to come. A drain does not wait for those that can't.
+  private static boolean grows(Situation s) {
+    return !s.latches().bootstrapped()
+        || s.operation().isEmpty()
+        || s.operationIsYoungerThan(JOINS_WITHIN)
+        || s.learners().stream().anyMatch(Seat::well);
   }
 
   private static Step support(Step.Support what, int value, String reason) {

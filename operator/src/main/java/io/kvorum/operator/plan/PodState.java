@@ -60,6 +60,8 @@ public sealed interface PodState {
     IMAGE,
     CONFIGURATION,
     OUT_OF_MEMORY,
-    EVICTED
+    EVICTED,
+    /// It is on a node, and has been starting or ending for minutes longer than it should.
+    STUCK
   }
 }

@@ -71,7 +71,8 @@ final class Records {
     boolean counts =
         before == null
             || (s.desired().failurePolicy().replaceAutomatically()
-                && !(verdict instanceof Verdict.NeverReplaced));
+                && !(verdict instanceof Verdict.NeverReplaced)
+                && !(verdict instanceof Verdict.NeedsOwner));
     return new MemberRecord(
         Phase.SUSPECT,
         whenWell.peerUrl(),
@@ -83,8 +84,7 @@ final class Records {
 
   /// Silent to the operator and not ready to Kubernetes: two witnesses.
   private static boolean isDown(Member member) {
-    return !member.answers()
-        && !(member.pod() instanceof PodState.Present pod && pod.ready() && !pod.terminating());
+    return !member.answers() && !member.isReady();
   }
 
   private static @Nullable String volumeUid(Member member) {

@@ -39,24 +39,29 @@ final class Repairs {
         .flatMap(member -> Stream.concat(mendVolume(s, member), mendPod(s, member).stream()));
   }
 
-  /// The first member of a formed cluster belongs to it before its ID is written down.
+  /// The first member of a formed cluster belongs to it before its ID is written down. So do all
+  /// whose records were restored without their status.
   private static boolean belongs(Situation s, Member member) {
     boolean announced =
-        member.record().memberId() != null || (member.seed() && s.latches().bootstrapped());
+        member.record().memberId() != null
+            || (s.latches().bootstrapped() && (member.seed() || s.latches().clusterId() == null));
     return announced && member.record().phase() != MemberRecord.Phase.GONE;
   }
 
-  /// Growth comes before any question of health: a full volume is what makes members ill.
+  /// Growth comes before any question of health: a full volume is what makes members ill. A voter
+  /// had a volume: an empty one in its place would make it forget its votes.
   private static Stream<Step> mendVolume(Situation s, Member member) {
     return switch (member.volume()) {
       case Reading.Unknown<VolumeState> _ -> Stream.empty();
       case Reading.Known<VolumeState>(VolumeState.Absent()) ->
-          member.record().volumeUid() == null && !hasVoted(member)
+          member.record().volumeUid() == null && !member.record().phase().votes()
               ? Stream.of(s.createVolume(member.name()))
               : Stream.empty();
       case Reading.Known<VolumeState>(VolumeState.Foreign()) -> Stream.empty();
       case Reading.Known<VolumeState>(VolumeState.Present volume) ->
-          volume.bytes() < s.desired().volumeBytes() && !volume.terminating()
+          volume.bytes() < s.desired().volumeBytes()
+                  && volume.capacity() > 0
+                  && !volume.terminating()
               ? Stream.of(
                   new Step.GrowVolume(
                       member.name(), s.desired().volumeBytes(), "spec.storage.size has grown"))
@@ -64,16 +69,11 @@ final class Repairs {
     };
   }
 
-  /// A voter had a volume: an empty one in its place would make it forget its votes.
-  private static boolean hasVoted(Member member) {
-    return member.record().phase() == MemberRecord.Phase.VOTER
-        || member.record().phase() == MemberRecord.Phase.SUSPECT;
-  }
-
   private static Optional<Step> mendPod(Situation s, Member member) {
     return switch (member.pod()) {
       case PodState.Absent() ->
           Copies.dataIsThere(member)
+                  && (member.record().phase().votes() || member.seed() || !s.awaitsSecondLearner())
               ? Optional.of(createPod(s, member, Step.StartsAs.EXISTING, "it has no Pod"))
               : Optional.empty();
       case PodState.Present pod -> mendPod(s, member, pod);
@@ -85,18 +85,32 @@ final class Repairs {
       return Optional.empty();
     }
     if (pod.life() == PodState.Life.FINISHED) {
-      return delete(member, pod, "it has ended for good and is made anew");
+      return delete(member, pod, "the Pod has terminated and is recreated");
     }
     boolean down = !member.answers() && !pod.ready();
     if (down && s.renewable(member, pod)) {
       return delete(member, pod, "it does not run, and there is a newer template to try");
     }
-    if (listensOtherwise(s, member, pod)) {
-      return reconnect(s, member, pod);
+    if (isCutOffByItsPod(s, member) && s.renewable(member, pod)) {
+      return delete(member, pod, "it sees no leader, and there is a newer template to try");
     }
     Seat seat = s.seatOf(member);
+    boolean otherScheme = listensOtherwise(s, member, pod);
+    if (otherScheme
+        && seat != null
+        && s.voters().equals(List.of(seat))
+        && s.schemeOf(member) == Scheme.HTTP) {
+      // No learner could reach it, and it has no other voter to agree with.
+      String url = s.naming().peerUrl(member.name(), Scheme.HTTPS);
+      return Optional.of(
+          new Step.UpdatePeerUrl(member.name(), seat.listed().id(), url, "it listens for https"));
+    }
+    if (otherScheme && !member.seesLeader()) {
+      return delete(member, pod, "its peer URL has changed, and it listens as before")
+          .filter(_ -> s.observed().refused().pod().isEmpty());
+    }
     if (down && seat != null && cannotJoin(s, seat, pod)) {
-      return delete(member, pod, "it was told of other members than the store has by now");
+      return delete(member, pod, "its initial-cluster list is out of date");
     }
     if (seat != null && !seat.listed().learner() && pod.role() == PodState.Role.LEARNER) {
       return Optional.of(
@@ -106,31 +120,22 @@ final class Repairs {
     return Optional.empty();
   }
 
-  /// A Pod whose volume would go with it stays, so its URL follows it until it has a successor. One
-  /// that could not be made anew stays, too.
-  private static Optional<Step> reconnect(Situation s, Member member, PodState.Present pod) {
-    Seat seat = s.seatOf(member);
-    if (seat != null && !seat.listed().learner() && Copies.isDoomed(member)) {
-      return Optional.of(
-          new Step.UpdatePeerUrl(
-              member.name(),
-              seat.listed().id(),
-              otherUrl(s, member),
-              "its volume is being deleted, so it can't be restarted for another peer URL"));
-    }
-    return delete(member, pod, "its peer URL has changed, and it listens as before")
-        .filter(_ -> s.observed().refused().pod().isEmpty());
+  /// Whether it sees no leader although no other member is down or restarts.
+  private static boolean isCutOffByItsPod(Situation s, Member member) {
+    boolean anotherRestarts =
+        s.operation()
+            .filter(o -> o.kind() == Latches.Kind.UPDATE_MEMBER)
+            .filter(o -> !o.target().equals(member.name()))
+            .isPresent();
+    return member.isCutOff()
+        && !anotherRestarts
+        && (s.listKnown() || s.observed().members().stream().allMatch(Member::answers));
   }
 
-  /// Whether the others dial it in vain. A Pod listens as its URL was when it was made.
+  /// Whether its Pod was made for a peer URL of the other scheme.
   private static boolean listensOtherwise(Situation s, Member member, PodState.Present pod) {
-    return pod.initialPeerUrls().contains(otherUrl(s, member));
-  }
-
-  /// Its peer URL with the scheme that it does not have.
-  private static String otherUrl(Situation s, Member member) {
-    return s.naming()
-        .peerUrl(member.name(), s.schemeOf(member) == Scheme.HTTPS ? Scheme.HTTP : Scheme.HTTPS);
+    Scheme other = s.schemeOf(member) == Scheme.HTTPS ? Scheme.HTTP : Scheme.HTTPS;
+    return pod.initialPeerUrls().contains(s.naming().peerUrl(member.name(), other));
   }
 
   /// Who joins must name exactly the members that are there; who once joined is not asked again.
@@ -152,7 +157,8 @@ final class Repairs {
   /// The list it starts with is rendered anew for every Pod: an old one names members that left.
   static Step createPod(Situation s, Member member, Step.StartsAs startsAs, String reason) {
     Seat seat = s.seatOf(member);
-    boolean votes = seat == null ? member.seed() || hasVoted(member) : !seat.listed().learner();
+    boolean votes =
+        seat == null ? member.seed() || member.record().phase().votes() : !seat.listed().learner();
     return new Step.CreatePod(
         member.name(),
         startsAs,

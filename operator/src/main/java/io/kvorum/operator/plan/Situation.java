@@ -1,5 +1,6 @@
 package io.kvorum.operator.plan;
 
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -7,6 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Desired and observed, joined: who sits in the store's list, who is well, who leads.
 final class Situation {
+
+  /// So long a learner's Pod waits for a second learner, which the store may refuse.
+  private static final Duration SECOND_LEARNER_LIMIT = Duration.ofSeconds(30);
 
   private final Desired desired;
   private final Observed observed;
@@ -99,6 +103,29 @@ final class Situation {
   /// How many members there shall be now.
   int wanted() {
     return size() + (leaving().isPresent() ? 1 : 0);
+  }
+
+  /// Whether another learner is added before the first gets its Pod, so that both start at once. A
+  /// member that joins must be told of all others, and only a single voter takes two in a row.
+  boolean awaitsSecondLearner() {
+    return desired.maxLearners() > 1
+        && wanted() > 2
+        && seats.size() == 2
+        && learners().size() == 1
+        && learners().getFirst().listed().name().isEmpty()
+        && learners().getFirst().member() instanceof Member first
+        && first.pod() instanceof PodState.Absent
+        && Copies.dataIsThere(first)
+        && observed.refused().steps().isEmpty()
+        && operation().filter(o -> o.kind() != Latches.Kind.REMOVE_MEMBER).isPresent()
+        && operationIsYoungerThan(SECOND_LEARNER_LIMIT);
+  }
+
+  /// The clock may have been set back.
+  boolean operationIsYoungerThan(Duration age) {
+    return operation()
+        .filter(o -> Duration.between(o.startedAt(), observed.now()).abs().compareTo(age) < 0)
+        .isPresent();
   }
 
   /// The voters this operator has records of: those `replicas` speaks of.
@@ -238,20 +265,27 @@ final class Situation {
         latches().begin(kind, target, observed.now(), reason), kind.text() + " begins: " + reason);
   }
 
-  /// A new volume is no smaller than the others, which may have been larger once: it gets their
-  /// data.
   Step createVolume(String member) {
-    long largest =
-        observed.members().stream()
-            .map(Member::volume)
-            .mapToLong(volume ->
-                volume instanceof Reading.Known<VolumeState>(VolumeState.Present there)
-                    ? there.bytes()
-                    : 0)
-            .max()
-            .orElse(0);
-    return new Step.CreateVolume(
-        member, Math.max(largest, desired.volumeBytes()), "its data needs a place");
+    return new Step.CreateVolume(member, newVolumeBytes(), "its data needs a place");
+  }
+
+  /// A new volume is no smaller than the others, which may have been larger once: it gets their
+  /// data. What they ask for and did not get does not count.
+  private long newVolumeBytes() {
+    return observed.members().stream()
+        .map(Member::volume)
+        .mapToLong(volume ->
+            volume instanceof Reading.Known<VolumeState>(VolumeState.Present there)
+                ? Math.min(there.bytes(), there.capacity())
+                : 0)
+        .reduce(desired.volumeBytes(), Math::max);
+  }
+
+  /// Whether its claim is not bound yet and is larger than one made now: the size may be why.
+  boolean asksForAnotherSize(Member member) {
+    return member.volume() instanceof Reading.Known<VolumeState>(VolumeState.Present claim)
+        && claim.capacity() == 0
+        && claim.bytes() > newVolumeBytes();
   }
 
   /// The latches of a cluster that is formed. Its name may have had another status before: then

@@ -64,11 +64,15 @@ final class Succession {
         : new Step.Inherit(reason);
   }
 
-  /// Until a cluster that was formed is heard for the first time, each volume gets its member back.
-  /// Who is one they find out by themselves, from their data.
+  /// Each volume without a record gets its member back: until a cluster that was formed is heard
+  /// for the first time, and when there are fewer records than it had voters. Who is a member they
+  /// find out by themselves, from their data.
   static Stream<Step> takeUp(Situation s) {
-    boolean unheard = s.latches().bootstrapped() && s.latches().clusterId() == null;
-    return unheard && !s.listKnown()
+    long recorded =
+        s.observed().members().stream().filter(m -> m.record().memberId() != null).count();
+    boolean recordsAreLost = recorded < s.observed().lastVoters() && !s.sleeps();
+    boolean unheard = s.latches().clusterId() == null;
+    return s.latches().bootstrapped() && !s.listKnown() && (unheard || recordsAreLost)
         ? s.observed().leftovers().volumes().stream().map(name -> takeUp(s, name))
         : Stream.empty();
   }

@@ -9,9 +9,30 @@ import java.util.Optional;
 /// time, the leader last, each well again before the next.
 ///
 /// All have the files for TLS before the URL of any says https, for then the others dial it so.
+/// With the files a member listens for both schemes, so the change of its URL cuts nobody off.
 final class Updates {
 
   private Updates() {}
+
+  /// A member that Kubernetes has no room for holds up no update of those that run. With fewer than
+  /// three voters a restart would stop the store, so it waits all the same.
+  static Optional<Step> renewBeforeGrowth(Situation s) {
+    boolean refused =
+        s.observed().refused().steps().keySet().stream()
+            .anyMatch(step -> step instanceof Step.CreateVolume || step instanceof Step.CreatePod);
+    boolean unschedulable =
+        s.learners().stream()
+            .anyMatch(seat ->
+                seat.member() != null
+                    && seat.member().pod() instanceof PodState.Present pod
+                    && pod.trouble() == PodState.Trouble.UNSCHEDULABLE);
+    boolean underWay = s.operation().filter(o -> o.kind() == Kind.UPDATE_MEMBER).isPresent();
+    boolean safe =
+        s.voters().size() > 2 && s.wellVoters() == s.voters().size() && s.leaving().isEmpty();
+    return safe && (refused || unschedulable || underWay)
+        ? renew(s).filter(step -> !(step instanceof Step.Wait) && s.objection(step).isEmpty())
+        : Optional.empty();
+  }
 
   static Optional<Step> renew(Situation s) {
     List<Seat> behind = behind(s);

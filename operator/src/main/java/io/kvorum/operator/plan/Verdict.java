@@ -14,6 +14,9 @@ sealed interface Verdict {
   /// It cannot come back as who it was.
   record DataGone(String why) implements Verdict {}
 
-  /// A new member would fare no better, or its data may well be intact: it is never replaced.
+  /// It may well be sound: it is never replaced.
   record NeverReplaced(String why) implements Verdict {}
+
+  /// A new member would fare no better, or the spec forbids one: a person has to act.
+  record NeedsOwner(String why) implements Verdict {}
 }

@@ -9,7 +9,8 @@ public sealed interface VolumeState {
   /// There is a claim of that name, and it is somebody else's.
   record Foreign() implements VolumeState {}
 
-  /// There is a claim. `lost`: the volume behind it is gone.
-  record Present(String uid, boolean terminating, boolean lost, long bytes)
+  /// There is a claim. `lost`: the volume behind it is gone. `bytes` is what it asks for,
+  /// `capacity` what it has: 0 until it is bound to a volume.
+  record Present(String uid, boolean terminating, boolean lost, long bytes, long capacity)
       implements VolumeState {}
 }

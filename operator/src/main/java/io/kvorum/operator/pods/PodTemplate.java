@@ -37,6 +37,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The Pod of a member: one container whose arguments are etcd's flags.
@@ -277,7 +278,7 @@ public final class PodTemplate {
     var flags = new ArrayList<String>();
     flags.add("--name=" + step.member());
     flags.add("--data-dir=" + DATA_DIR);
-    flags.add(LISTEN_TO_PEERS + peerScheme.text() + "://0.0.0.0:" + Naming.PEER_PORT);
+    flags.add(LISTEN_TO_PEERS + peerListeners());
     flags.add("--listen-client-urls=" + clientScheme().text() + "://0.0.0.0:" + Naming.CLIENT_PORT);
     flags.add("--initial-advertise-peer-urls=" + naming.peerUrl(step.member(), peerScheme));
     flags.add("--advertise-client-urls=" + naming.clientUrl(step.member(), clientScheme()));
@@ -291,10 +292,23 @@ public final class PodTemplate {
       flags.add("--initial-cluster-state=existing");
     }
     flags.add("--pre-vote=true");
+    if (settings.maxLearners() > 1) {
+      flags.add("--max-learners=" + settings.maxLearners());
+    }
     flags.add("--listen-metrics-urls=http://0.0.0.0:" + METRICS_PORT);
     flags.addAll(tlsFlags());
     flags.addAll(settings.configFlags());
     return flags;
+  }
+
+  /// A member whose peer URL is about to say https listens for that already. Upstream etcd can't do
+  /// so on one port, and needs not: its members talk as long as one of two reaches the other.
+  private String peerListeners() {
+    boolean both = hasFiles(Plane.PEER) && !settings.upstreamEtcd();
+    return Stream.of(peerScheme, both ? Scheme.HTTPS : peerScheme)
+        .distinct()
+        .map(scheme -> scheme.text() + "://0.0.0.0:" + Naming.PEER_PORT)
+        .collect(Collectors.joining(","));
   }
 
   /// Two clusters of one name, one after the other, must not take each other's messages.

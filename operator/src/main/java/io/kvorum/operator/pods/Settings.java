@@ -161,6 +161,7 @@ public final class Settings {
     return new Desired(
         naming,
         replicas(),
+        maxLearners(),
         Boolean.TRUE.equals(spec.paused()),
         scheme(tls(Plane.PEER)),
         new Desired.Templates(
@@ -177,6 +178,11 @@ public final class Settings {
 
   public int replicas() {
     return Objects.requireNonNullElse(spec.replicas(), DEFAULT_REPLICAS);
+  }
+
+  /// Upstream etcd takes one, and early versions of it have no flag for more.
+  int maxLearners() {
+    return upstreamEtcd() ? 1 : 2;
   }
 
   public String version() {

@@ -17,6 +17,7 @@ import io.kvorum.operator.plan.MemberRecord;
 import io.kvorum.operator.plan.Observed;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.Reading;
+import io.kvorum.operator.plan.Stall;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
 import io.kvorum.operator.plan.Window;
@@ -55,9 +56,13 @@ public final class Report {
   /// The time for a Pod to end, and for the next to start.
   private static final Duration RESTART_LIMIT = Duration.ofMinutes(2);
 
+  /// No start or election takes so long.
+  private static final Duration QUORUM_LIMIT = Duration.ofMinutes(5);
+
   /// Troubles that no waiting mends.
   private static final Set<String> STALLING =
-      Set.of("Unschedulable", "ImagePull", "Configuration", "OutOfMemory", "Sidecar");
+      Set.of(
+          "Unschedulable", "ImagePull", "Configuration", "OutOfMemory", "Sidecar", "CannotStart");
 
   /// What is wrong, in one word and in a sentence that names the object to mend.
   private record Trouble(String reason, String message) {}
@@ -82,6 +87,9 @@ public final class Report {
   private final boolean listKnown;
   private final int wellVoters;
 
+  /// What somebody has to mend.
+  private final @Nullable Trouble stall;
+
   private Report(
       Settings settings, Sight sight, Taken taken, @Nullable StoreClusterStatus previous) {
     this.settings = settings;
@@ -99,6 +107,7 @@ public final class Report {
         (int)
             (observed.members().stream().filter(this::isWellVoter).count()
                 + list.stream().filter(this::isWellForeigner).count());
+    this.stall = findStall().orElse(null);
   }
 
   /// `generation` is that of the spec the step was decided on.
@@ -199,12 +208,8 @@ public final class Report {
   /// Whether the store may well serve, and only the operator does not see it: Kubernetes finds a
   /// quorum of the members ready.
   private boolean isOutOfReach() {
-    long ready = observed.members().stream().filter(Report::isReady).count();
+    long ready = observed.members().stream().filter(Member::isReady).count();
     return !listKnown && latches.bootstrapped() && ready > observed.members().size() / 2;
-  }
-
-  private static boolean isReady(Member member) {
-    return member.pod() instanceof PodState.Present pod && pod.ready() && !pod.terminating();
   }
 
   private boolean quorumWell() {
@@ -241,7 +246,7 @@ public final class Report {
         member.name(),
         member.record().memberId(),
         role(member),
-        member.health() instanceof Health.Up up && !up.leaderId().isEmpty(),
+        member.seesLeader(),
         member.record().reason().isEmpty() ? null : member.record().reason(),
         details.version().isEmpty() ? null : details.version(),
         details.node().isEmpty() ? null : details.node(),
@@ -352,9 +357,8 @@ public final class Report {
           new Trouble(
               latches.bootstrapped() ? "NoQuorum" : "Forming", whatIsWrong().orElse(doing)));
     }
-    Optional<Trouble> stall = stall();
-    if (stall.isPresent()) {
-      return stall;
+    if (stall != null) {
+      return stall();
     }
     if (!alarms().isEmpty()) {
       return Optional.of(new Trouble("Alarm", String.join("; ", alarms())));
@@ -370,9 +374,24 @@ public final class Report {
       return Optional.of(new Trouble("NewCertificates", sight.encryption().waiting()));
     }
     return observed.members().stream()
-        .filter(member -> isWellVoter(member) && !isReady(member))
+        .filter(member -> isWellVoter(member) && !member.isReady())
         .findFirst()
-        .map(member -> new Trouble("PodNotReady", "Pod %s is not ready".formatted(member.name())));
+        .map(member -> new Trouble("PodNotReady", "Pod %s is not ready".formatted(member.name())))
+        .or(this::volumeGrows);
+  }
+
+  private Optional<Trouble> volumeGrows() {
+    return observed.members().stream()
+        .filter(member ->
+            member.volume() instanceof Reading.Known<VolumeState>(VolumeState.Present claim)
+                && claim.capacity() > 0
+                && claim.capacity() < settings.desired().volumeBytes())
+        .findFirst()
+        .map(member ->
+            new Trouble(
+                "VolumeGrows",
+                "PersistentVolumeClaim %s has not grown yet; kubectl describe pvc %1$s tells why"
+                    .formatted(member.name())));
   }
 
   private Optional<String> whatIsWrong() {
@@ -402,10 +421,65 @@ public final class Report {
   }
 
   private Optional<Trouble> stall() {
+    return Optional.ofNullable(stall);
+  }
+
+  private Optional<Trouble> findStall() {
     return refusal()
         .or(this::volumesOfAnother)
-        .or(this::noSpace)
-        .or(() -> troubles().filter(trouble -> STALLING.contains(trouble.reason())).findFirst());
+        .or(this::writesRefused)
+        .or(() -> troubles().filter(trouble -> STALLING.contains(trouble.reason())).findFirst())
+        .or(() -> Stall.of(settings.desired(), observed).map(this::trouble))
+        .or(this::longWithoutQuorum);
+  }
+
+  private Trouble trouble(Stall found) {
+    return new Trouble(
+        found.reason(), found.member().map(m -> message(m, found.why())).orElse(found.why()));
+  }
+
+  /// Whatever the cause is: the operator has tried for long enough.
+  private Optional<Trouble> longWithoutQuorum() {
+    String reason = "NoProgress";
+    Condition stalled = before("Stalled");
+    boolean overdue =
+        (stalled != null && reason.equals(stalled.getReason()))
+            || (hasLasted("Reconciling", "False") && hasLasted("QuorumHealthy", "True"));
+    if (!overdue || quorumWell() || settings.replicas() == 0) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Trouble(
+            reason,
+            "no quorum has answered for more than %d minutes: %s"
+                .formatted(
+                    QUORUM_LIMIT.toMinutes(),
+                    troubles().findFirst().map(Trouble::message).orElse(doing))));
+  }
+
+  /// Whether the condition has had one status for too long, and not this one.
+  private boolean hasLasted(String type, String good) {
+    Condition condition = before(type);
+    return condition != null
+        && !good.equals(condition.getStatus())
+        && condition.getLastTransitionTime() != null
+        && observed
+            .now()
+            .isAfter(Instant.parse(condition.getLastTransitionTime()).plus(QUORUM_LIMIT));
+  }
+
+  /// A member of Kvorum that finds its own data wrong ends, and its alarm stops nobody else.
+  private Optional<Trouble> writesRefused() {
+    boolean corrupt =
+        alarms().stream().anyMatch(alarm -> alarm.contains("CORRUPT"))
+            && (settings.upstreamEtcd() || wellVoters == voters());
+    return corrupt
+        ? Optional.of(
+            new Trouble(
+                "Corrupt",
+                "the alarm CORRUPT stops all writes; delete the Pod and the volume claim of the member"
+                    + " that etcdctl alarm list names, then run etcdctl alarm disarm"))
+        : noSpace();
   }
 
   private Optional<Trouble> noSpace() {
@@ -534,8 +608,8 @@ public final class Report {
           "Forming",
           "%d of %d members vote".formatted(wellVoters, settings.replicas()));
     }
-    return noSpace()
-        .map(full -> isNot("Available", full.reason(), full.message()))
+    return writesRefused()
+        .map(alarm -> isNot("Available", alarm.reason(), alarm.message()))
         .orElseGet(() -> is("Available", "QuorumAnswers", "reads and writes are answered"));
   }
 
@@ -608,7 +682,7 @@ public final class Report {
           : Optional.of(new Trouble("Sidecar", message(member, "clients are not led to it")));
     }
     boolean unrecorded = !listKnown || settings.desired().paused();
-    return unrecorded && !isReady(member) && !isPlanned(member)
+    return unrecorded && !member.isReady() && !isPlanned(member)
         ? Optional.of(new Trouble(reason(member), message(member, "it does not answer")))
         : Optional.empty();
   }
@@ -616,9 +690,7 @@ public final class Report {
   /// Its Pod is not ready either, so this is more than an election. Where others are down, they are
   /// the trouble.
   private boolean isCutOff(Member member) {
-    return member.health() instanceof Health.Up up
-        && up.leaderId().isEmpty()
-        && !isReady(member)
+    return member.isCutOff()
         && !isPlanned(member)
         && (listKnown || observed.members().stream().allMatch(Member::answers));
   }
@@ -670,12 +742,13 @@ public final class Report {
     return "Pod %s: %s; %s".formatted(member.name(), why, more);
   }
 
-  private static String reason(Member member) {
+  private String reason(Member member) {
     return switch (member.pod()) {
       case PodState.Absent() -> "PodMissing";
       case PodState.Present pod ->
           switch (pod.trouble()) {
-            case NONE -> pod.restarts() > 0 ? "Restarting" : "NotAnswering";
+            case NONE -> reasonWithoutTrouble(member, pod);
+            case STUCK -> pod.terminating() ? "Terminating" : "CannotStart";
             case UNSCHEDULABLE -> "Unschedulable";
             case IMAGE -> "ImagePull";
             case CONFIGURATION -> "Configuration";
@@ -683,6 +756,13 @@ public final class Report {
             case EVICTED -> "Evicted";
           };
     };
+  }
+
+  private String reasonWithoutTrouble(Member member, PodState.Present pod) {
+    if (pod.life() == PodState.Life.PENDING && !details(member).trouble().isEmpty()) {
+      return "CannotStart";
+    }
+    return pod.restarts() > 0 ? "Restarting" : "NotAnswering";
   }
 
   private Condition upToDate() {
@@ -723,7 +803,7 @@ public final class Report {
   /// Why a member that Kubernetes finds ready does not answer the operator; empty if all do.
   private String whyUnreachable() {
     return observed.members().stream()
-        .filter(member -> isReady(member) && member.health() instanceof Health.Silent)
+        .filter(member -> member.isReady() && member.health() instanceof Health.Silent)
         .findFirst()
         .map(member ->
             "Pod %s is ready and does not answer the operator: %s"

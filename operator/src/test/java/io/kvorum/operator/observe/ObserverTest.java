@@ -100,7 +100,7 @@ final class ObserverTest {
     cached.add(recordOf("now"));
     server.expect().get().withPath(CLAIM).andReturn(200, volumeOf("now")).always();
     assertThat(look().members().getFirst().volume())
-        .isEqualTo(new Reading.Known<>(new VolumeState.Present("claim", false, false, 1)));
+        .isEqualTo(new Reading.Known<>(new VolumeState.Present("claim", false, false, 1, 0)));
   }
 
   @Test

@@ -65,7 +65,8 @@ final class Careless {
         ? with(
             m,
             m.record(),
-            new Reading.Known<>(new VolumeState.Present(v.uid(), false, v.lost(), v.bytes())))
+            new Reading.Known<>(
+                new VolumeState.Present(v.uid(), false, v.lost(), v.bytes(), v.capacity())))
         : m;
   }
 
@@ -98,6 +99,7 @@ final class Careless {
             o.members(),
             o.membership(),
             o.lastUrls(),
+            o.lastVoters(),
             o.clusterId(),
             o.leftovers(),
             refused));
@@ -160,6 +162,7 @@ final class Careless {
             o.members(),
             o.membership(),
             o.lastUrls(),
+            o.lastVoters(),
             o.clusterId(),
             new Observed.Leftovers(
                 left.pods(), left.volumes(), left.highestSerial(), Observed.Earlier.NONE),
@@ -194,6 +197,7 @@ final class Careless {
         new Desired(
             d.naming(),
             d.replicas(),
+            d.maxLearners(),
             d.paused(),
             d.peerScheme(),
             d.templates(),
@@ -239,9 +243,57 @@ final class Careless {
             o.members(),
             o.membership(),
             o.lastUrls(),
+            o.lastVoters(),
             o.clusterId(),
             o.leftovers(),
             o.refused()));
+  }
+
+  /// The budget is a quorum, whatever the size.
+  static Step ofSmallClusters(Desired desired, Observed o) {
+    Step step = PlannerWorldsTest.sound(desired, o);
+    return step instanceof Step.Done && desired.replicas() < 3 && desired.replicas() > 0
+        ? new Step.ApplySupport(Step.Support.DISRUPTION_BUDGET, desired.replicas(), "a quorum")
+        : step;
+  }
+
+  static Step ofWhatVolumesGot(Desired desired, Observed o) {
+    return next(
+        desired,
+        o,
+        m ->
+            m.volume() instanceof Reading.Known<VolumeState>(VolumeState.Present v)
+                ? with(
+                    m,
+                    m.record(),
+                    new Reading.Known<>(
+                        new VolumeState.Present(
+                            v.uid(), v.terminating(), v.lost(), v.bytes(), v.bytes())))
+                : m);
+  }
+
+  static Step ofPodsThatNeverStart(Desired desired, Observed o) {
+    return PlannerWorldsTest.sound(
+        desired,
+        withPods(
+            o,
+            p ->
+                p.trouble() == PodState.Trouble.STUCK
+                    ? with(p, p.template(), PodState.Trouble.NONE, p.exitCode())
+                    : p));
+  }
+
+  static Step ofLostRecords(Desired desired, Observed o) {
+    Step step = PlannerWorldsTest.sound(desired, o);
+    return step instanceof Step.CreateRecord create
+            && create.seed()
+            && o.latches().clusterId() != null
+        ? new Step.Wait("the member list is unknown")
+        : step;
+  }
+
+  static Observed ofOperations(Observed o) {
+    return PlannerWorldsTest.with(o, o.members(), o.latches().finished(), o.membership());
   }
 
   static Step ofForeignVolumes(Desired desired, Observed o) {

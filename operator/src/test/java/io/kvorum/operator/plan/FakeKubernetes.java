@@ -22,6 +22,11 @@ final class FakeKubernetes {
   static final Duration NODE_EVICTS_AFTER = Duration.ofSeconds(340);
   private static final int NODES = 5;
 
+  /// The storage system has no room for a larger volume, though the API takes its claim.
+  static final long LARGEST_VOLUME = 1_000;
+
+  private static final Duration STUCK_AFTER = Duration.ofMinutes(5);
+
   /// A Pod; mutable, because it lives.
   static final class Pod {
     final String uid;
@@ -37,6 +42,8 @@ final class FakeKubernetes {
     boolean terminating;
     boolean finished;
     int node = -1;
+    Instant scheduledAt = Instant.EPOCH;
+    boolean mounted;
     Instant next;
     boolean running;
     Instant runningSince;
@@ -64,7 +71,15 @@ final class FakeKubernetes {
   static final class Volume {
     final String uid;
     long bytes;
+    long capacity;
     boolean terminating;
+
+    /// A member that starts on it finds its data damaged.
+    boolean damaged;
+
+    /// No node can mount it.
+    boolean unmountable;
+
     int node = -1;
     @Nullable String identity;
 
@@ -168,8 +183,12 @@ final class FakeKubernetes {
 
   /// Scheduling, eviction from dead nodes, and the end of what is terminating.
   void tick(Instant now) {
+    volumes.values().stream()
+        .filter(volume -> volume.bytes <= LARGEST_VOLUME)
+        .forEach(volume -> volume.capacity = volume.bytes);
     for (var named : pods.entrySet()) {
-      schedule(named.getKey(), named.getValue());
+      schedule(named.getKey(), named.getValue(), now);
+      mount(named.getKey(), named.getValue(), now);
       Instant dead = deadNodes.get(named.getValue().node);
       if (dead != null) {
         named.getValue().running = false;
@@ -188,20 +207,34 @@ final class FakeKubernetes {
     return pod != null && pod.node >= 0;
   }
 
-  private void schedule(String name, Pod pod) {
+  private void schedule(String name, Pod pod, Instant now) {
     Volume volume = volumes.get(name);
     if (pod.node >= 0 || pod.terminating || volume == null) {
       return;
     }
     int node = volume.node >= 0 ? volume.node : emptiestNode();
-    boolean nowhere = node < 0 || unplaceable.contains(pod.template) || volume.terminating;
+    boolean nowhere =
+        node < 0
+            || unplaceable.contains(pod.template)
+            || volume.terminating
+            || volume.capacity == 0;
     if (nowhere || deadNodes.containsKey(node)) {
       pod.trouble = PodState.Trouble.UNSCHEDULABLE;
       return;
     }
     pod.trouble = PodState.Trouble.NONE;
     pod.node = node;
+    pod.scheduledAt = now;
     volume.node = node;
+  }
+
+  private void mount(String name, Pod pod, Instant now) {
+    Volume volume = volumes.get(name);
+    if (pod.node >= 0 && !pod.mounted && volume != null) {
+      pod.mounted = !volume.unmountable;
+      boolean stuck = !pod.mounted && now.isAfter(pod.scheduledAt.plus(STUCK_AFTER));
+      pod.trouble = stuck ? PodState.Trouble.STUCK : PodState.Trouble.NONE;
+    }
   }
 
   private int emptiestNode() {

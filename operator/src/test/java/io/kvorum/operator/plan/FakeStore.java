@@ -85,16 +85,16 @@ final class FakeStore {
     list.replaceAll((_, e) -> e.id().equals(id) ? e.start() : e);
   }
 
-  void addLearner(String url, List<String> connectedVoters, boolean oldRule) {
+  void addLearner(String url, List<String> connectedVoters, boolean oldRule, int maxLearners) {
     requireLeader();
     if (byUrl(url).isPresent()) {
       throw new Refused("etcdserver: Peer URLs already exists");
     }
-    if (list.values().stream().anyMatch(Entry::learner)) {
+    if (list.values().stream().filter(Entry::learner).count() >= maxLearners) {
       throw new Refused("etcdserver: too many learner members in cluster");
     }
     int n = voters().size();
-    int needed = oldRule ? n : n == 1 ? 1 : Situation.quorum(n + 1);
+    int needed = oldRule ? n : n == 1 ? 0 : Situation.quorum(n + 1);
     if (connectedVoters.size() < needed) {
       throw new Refused("etcdserver: unhealthy cluster");
     }

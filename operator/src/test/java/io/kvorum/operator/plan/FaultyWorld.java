@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
@@ -26,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// old, a second operator acts on what it saw a while ago, and an owner and the hardware do what
 /// they like, short of destroying the data of a quorum: volume claims are deleted under running
 /// Pods, edits are refused by the API or fit no node, the operator is away for an hour or its clock
-/// jumps. Then all that ends, edits are undone, and the world has to become what is desired.
+/// jumps. Then all that ends, edits are undone, and the world has to become what is desired. At
+/// last one thing happens to the cluster at rest, and must end as the documentation says.
 final class FaultyWorld {
 
   private static final int TURBULENT_PASSES = 150;
@@ -60,7 +62,10 @@ final class FaultyWorld {
       UnaryOperator<Observed> reported) {
     this.random = random;
     this.planner = planner;
-    this.world = new World(World.desired(1 + 2 * random.nextInt(3)), random.nextBoolean());
+    this.world = new World(1 + 2 * random.nextInt(3), random.nextBoolean());
+    if (random.nextInt(10) == 0) {
+      world.maxLearners = 1;
+    }
     this.status = new StatusJudge(world, reported);
     this.faultRate = random.nextDouble() * 0.15;
   }
@@ -73,15 +78,11 @@ final class FaultyWorld {
       turbulentPass();
       world.tick(Duration.ofMillis(random.nextInt(100, random.nextInt(10) == 0 ? 60_000 : 3_000)));
     }
-    if (calmDown()) {
-      drill();
-    } else {
-      status.requireStalled();
-    }
+    calmDown();
+    drill();
   }
 
-  /// False if the world is in its dead end.
-  private boolean calmDown() {
+  private void calmDown() {
     if (world.desired.replicas() == 0) {
       world.scale(3);
     }
@@ -89,13 +90,8 @@ final class FaultyWorld {
     world.kubernetes.unplaceable.clear();
     world.kubernetes.refused.clear();
     world.kubernetes.mostPods = Integer.MAX_VALUE;
-    Instant patience = world.now.plus(Duration.ofHours(1));
-    settle(step ->
-        world.converged()
-            || (step instanceof Step.Wait && world.now.isAfter(patience) && world.isCornered()));
-    if (world.isCornered()) {
-      return false;
-    }
+    world.grow(Math.min(world.desired.volumeBytes(), 2 * VOLUME_BYTES));
+    settle(_ -> world.converged());
     world.grow(VOLUME_BYTES);
     // Repairs wait for no window.
     settle(this::isDone);
@@ -103,30 +99,126 @@ final class FaultyWorld {
     settle(this::isDone);
     requireRest();
     status.requireHealthy();
-    return true;
   }
 
   private boolean isDone(Step step) {
     return step instanceof Step.Done && world.converged();
   }
 
-  /// A cluster at rest loses members, and is whole again in time.
   private void drill() {
     world.kubernetes.deadNodes.clear();
-    boolean nodes = random.nextBoolean();
-    if (nodes) {
-      nodeDown();
-      nodeDown();
-    } else {
-      wipe();
-    }
-    Instant limit = world.now.plus(Duration.ofMinutes(nodes ? 3 : 1));
     idle = Duration.ofSeconds(4);
+    switch (random.nextInt(9)) {
+      case 0, 1 -> heal("lost nodes", 3, this::nodeDown, this::nodeDown);
+      case 2 -> heal("a wipe", 1, this::wipe);
+      case 3 ->
+          heal(
+              "damage with a full quota",
+              3,
+              this::fillQuota,
+              () -> breakVolume(volume -> volume.damaged = true));
+      case 4 -> undoEdit();
+      case 5 -> drain();
+      case 6 -> wakeWithoutRecords();
+      case 7 -> loseQuorumForGood();
+      default -> doPlannedWork();
+    }
+  }
+
+  /// The cluster is whole again within so many minutes.
+  private void heal(String what, int minutes, Runnable... faults) {
+    List.of(faults).forEach(Runnable::run);
+    Instant limit = world.now.plus(Duration.ofMinutes(minutes));
     world.tick(idle);
     settle(this::isDone);
-    assertThat(world.now)
-        .as("whole again after %s", nodes ? "lost nodes" : "a wipe")
-        .isBefore(limit);
+    assertThat(world.now).as("whole again after %s", what).isBefore(limit);
+  }
+
+  private void fillQuota() {
+    world.tick(idle);
+    world.kubernetes.mostPods = world.kubernetes.pods.size();
+  }
+
+  /// An edit that can't be carried out is taken back at any moment: the members are the same.
+  private void undoEdit() {
+    Desired before = world.desired;
+    var members = List.copyOf(world.store.entries());
+    switch (random.nextInt(3)) {
+      case 0 -> refuseTemplate(world.kubernetes.unplaceable);
+      case 1 -> refuseTemplate(world.kubernetes.refused);
+      default -> growInVain();
+    }
+    runFor(Duration.ofSeconds(random.nextInt(900)));
+    world.desired = before;
+    settle(this::isDone);
+    assertThat(world.store.entries()).as("the members after an undone edit").isEqualTo(members);
+    status.requireHealthy();
+  }
+
+  private void refuseTemplate(Set<String> refused) {
+    newTemplate(world.desired.peerScheme());
+    refused.addAll(List.of(world.desired.templates().http(), world.desired.templates().https()));
+  }
+
+  private void runFor(Duration time) {
+    Instant end = world.now.plus(time);
+    settle(_ -> !world.now.isBefore(end));
+  }
+
+  /// Every Pod is evicted, also while the cluster can't grow. Three voters keep their quorum.
+  private void drain() {
+    int voters = world.desired.replicas();
+    if (random.nextBoolean()) {
+      fillQuota();
+      world.scale(5);
+      runFor(Duration.ofSeconds(random.nextInt(1, 200)));
+    }
+    for (String name : List.copyOf(world.kubernetes.pods.keySet())) {
+      Instant limit = world.now.plus(Duration.ofMinutes(5));
+      settle(_ ->
+          !world.kubernetes.pods.containsKey(name)
+              || world.evict(name)
+              || world.now.isAfter(limit));
+      assertThat(world.now).as("the end of the eviction of %s", name).isBeforeOrEqualTo(limit);
+      assertThat(voters < 3 || world.quorumIsWell()).as("a quorum without %s", name).isTrue();
+    }
+  }
+
+  private void wakeWithoutRecords() {
+    int replicas = world.desired.replicas();
+    var members = List.copyOf(world.store.entries());
+    world.scale(0);
+    runFor(Duration.ofMinutes(1));
+    world.kubernetes.records.keySet().removeIf(_ -> random.nextInt(4) > 0);
+    world.scale(replicas);
+    settle(this::isDone);
+    assertThat(world.store.entries()).as("the members after lost records").isEqualTo(members);
+  }
+
+  /// Nothing mends that, and the status must call somebody.
+  private void loseQuorumForGood() {
+    for (String name :
+        List.copyOf(world.kubernetes.records.keySet())
+            .subList(0, (world.desired.replicas() + 1) / 2)) {
+      world.kubernetes.pods.remove(name);
+      world.kubernetes.volumes.remove(name);
+    }
+    world.tick(idle);
+    runFor(Duration.ofSeconds(30));
+    status.requireStalled();
+  }
+
+  /// Nothing fails, so nothing is Degraded or Stalled.
+  private void doPlannedWork() {
+    status.expectNoTrouble();
+    newTemplate(random.nextBoolean() ? Scheme.HTTPS : world.desired.peerScheme());
+    settle(this::isDone);
+    if (random.nextBoolean()) {
+      world.scale(0);
+      runFor(Duration.ofMinutes(3));
+    }
+    world.scale(random.nextInt(1, 6));
+    settle(this::isDone);
   }
 
   private void settle(Predicate<Step> settled) {
@@ -215,6 +307,7 @@ final class FaultyWorld {
             members,
             fresh.membership(),
             fresh.lastUrls(),
+            fresh.lastVoters(),
             fresh.clusterId(),
             o.leftovers(),
             fresh.refused()),
@@ -234,6 +327,7 @@ final class FaultyWorld {
         o.members(),
         new Reading.Unknown<>("the call timed out"),
         o.lastUrls(),
+        o.lastVoters(),
         o.clusterId(),
         o.leftovers(),
         o.refused());
@@ -261,7 +355,7 @@ final class FaultyWorld {
   }
 
   private void disturb() {
-    switch (random.nextInt(22)) {
+    switch (random.nextInt(25)) {
       case 0, 1 -> world.scale(random.nextInt(5) == 0 ? 0 : random.nextInt(1, 6));
       case 2 -> pick(world.kubernetes.pods).ifPresent(p -> world.stop(p, 137));
       case 3 -> deletePod();
@@ -282,6 +376,9 @@ final class FaultyWorld {
       case 18 -> world.kubernetes.clientService = false;
       case 19 -> world.kubernetes.mostPods = random.nextInt(1, 8);
       case 20 -> world.follow(random.nextBoolean(), random.nextBoolean() ? NEVER : List.of());
+      case 21 -> breakVolume(volume -> volume.damaged = true);
+      case 22 -> breakVolume(volume -> volume.unmountable = true);
+      case 23 -> world.grow(2 * FakeKubernetes.LARGEST_VOLUME);
       default -> renew();
     }
   }
@@ -315,8 +412,7 @@ final class FaultyWorld {
   private void refuse(Set<String> refused) {
     if (refused.isEmpty()) {
       renew();
-      refused.add(world.desired.templates().http());
-      refused.add(world.desired.templates().https());
+      refuseTemplate(refused);
     } else {
       refused.clear();
     }
@@ -344,10 +440,12 @@ final class FaultyWorld {
   }
 
   private void renew() {
+    newTemplate(random.nextInt(3) == 0 ? Scheme.HTTPS : world.desired.peerScheme());
+  }
+
+  private void newTemplate(Scheme scheme) {
     template++;
-    world.use(
-        random.nextInt(3) == 0 ? Scheme.HTTPS : world.desired.peerScheme(),
-        new Desired.Templates("t" + template, "t" + template + "s"));
+    world.use(scheme, new Desired.Templates("t" + template, "t" + template + "s"));
   }
 
   private void deletePod() {
@@ -379,6 +477,17 @@ final class FaultyWorld {
     String name = pickName();
     if (!name.isEmpty() && quorumKeepsData(List.of(name))) {
       Objects.requireNonNull(world.kubernetes.volumes.get(name)).identity = null;
+    }
+  }
+
+  /// The member's Pod ends, and the next one meets the fault.
+  private void breakVolume(Consumer<Volume> fault) {
+    String name = pickName();
+    Pod pod = world.kubernetes.pods.get(name);
+    if (pod != null && quorumKeepsData(List.of(name))) {
+      fault.accept(Objects.requireNonNull(world.kubernetes.volumes.get(name)));
+      pod.terminating = true;
+      pod.running = false;
     }
   }
 
@@ -416,7 +525,7 @@ final class FaultyWorld {
       Pod pod = world.kubernetes.pods.get(named.getKey());
       boolean held = pod != null && !pod.terminating && pod.node >= 0;
       boolean there = (!v.terminating || held) && !world.kubernetes.deadNodes.containsKey(v.node);
-      if (voter && there && !without.contains(named.getKey())) {
+      if (voter && there && !v.damaged && !v.unmountable && !without.contains(named.getKey())) {
         intact++;
       }
     }

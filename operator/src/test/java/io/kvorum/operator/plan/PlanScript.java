@@ -83,6 +83,7 @@ final class PlanScript {
     return new Desired(
         naming,
         Integer.parseInt(desired.getOrDefault("replicas", "3")),
+        Integer.parseInt(desired.getOrDefault("maxLearners", "2")),
         desired.containsKey("paused"),
         desired.containsKey("https") ? Scheme.HTTPS : Scheme.HTTP,
         new Desired.Templates("t1", "t1s"),
@@ -124,6 +125,7 @@ final class PlanScript {
         members,
         unknown.isEmpty() ? new Reading.Known<>(listed) : new Reading.Unknown<>(unknown),
         Map.of(),
+        voters,
         "c1",
         leftovers(),
         new Observed.Refused(cluster.getOrDefault("podRefused", "").replace('_', ' '), Map.of()));
@@ -155,7 +157,11 @@ final class PlanScript {
         operation.length < 2
             ? null
             : new Latches.Operation(
-                1, Latches.Kind.valueOf(operation[0]), operation[1], NOW, "test"),
+                1,
+                Latches.Kind.valueOf(operation[0]),
+                operation[1],
+                ago(operation.length > 2 ? operation[2] : "0m"),
+                "test"),
         replaced.length < 2 ? null : new Latches.Replacement(replaced[0], ago(replaced[1]), "test"),
         1);
   }
@@ -235,14 +241,18 @@ final class PlanScript {
 
   private static Reading<VolumeState> volume(Map<String, String> line) {
     long bytes = Long.parseLong(line.getOrDefault("bytes", "100"));
+    long capacity = Long.parseLong(line.getOrDefault("capacity", "" + bytes));
     return switch (line.getOrDefault("volume", "ok")) {
       case "unknown" -> new Reading.Unknown<>("the call timed out");
       case "gone" -> new Reading.Known<>(new VolumeState.Absent());
-      case "other" -> new Reading.Known<>(new VolumeState.Present("w", false, false, bytes));
+      case "other" ->
+          new Reading.Known<>(new VolumeState.Present("w", false, false, bytes, capacity));
       case "foreign" -> new Reading.Known<>(new VolumeState.Foreign());
-      case "lost" -> new Reading.Known<>(new VolumeState.Present("v", false, true, bytes));
-      case "deleting" -> new Reading.Known<>(new VolumeState.Present("v", true, false, bytes));
-      default -> new Reading.Known<>(new VolumeState.Present("v", false, false, bytes));
+      case "lost" ->
+          new Reading.Known<>(new VolumeState.Present("v", false, true, bytes, capacity));
+      case "deleting" ->
+          new Reading.Known<>(new VolumeState.Present("v", true, false, bytes, capacity));
+      default -> new Reading.Known<>(new VolumeState.Present("v", false, false, bytes, capacity));
     };
   }
 

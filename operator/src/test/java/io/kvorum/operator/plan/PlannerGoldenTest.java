@@ -29,7 +29,7 @@ final class PlannerGoldenTest {
       return switch (command.name()) {
         case "plan" -> PlanScript.plan(command);
         case "form" -> {
-          world = new World(World.desired(number(command, 0)), false);
+          world = new World(number(command, 0), false);
           yield settle(world, LONGEST);
         }
         default -> change(Objects.requireNonNull(world), command);

@@ -59,6 +59,11 @@ final class PlannerWorldsTest {
             new Bug("a wiped member is not recognised", Careless::ofExitCodes),
             new Bug("the second lost member waits for the rest", Careless::ofCommonCauses),
             new Bug("members are restarted outside of windows", Careless::ofWindows),
+            new Bug("the budget of a small cluster allows nothing", Careless::ofSmallClusters),
+            new Bug("a volume counts as what it asks for", Careless::ofWhatVolumesGot),
+            new Bug("a Pod that never starts is waited for", Careless::ofPodsThatNeverStart),
+            new Bug("volumes without records are not taken up", Careless::ofLostRecords),
+            Bug.inStatus("a planned restart counts as trouble", Careless::ofOperations),
             Bug.inStatus("a Pod that fits no node is not told", Careless::ofTroubles),
             Bug.inStatus(
                 "a deleted claim is not told",
@@ -157,6 +162,7 @@ final class PlannerWorldsTest {
             noIds,
             new Reading.Unknown<>("forgotten"),
             o.lastUrls(),
+            o.lastVoters(),
             o.clusterId(),
             o.leftovers(),
             o.refused()));
@@ -217,6 +223,7 @@ final class PlannerWorldsTest {
         members,
         list,
         o.lastUrls(),
+        o.lastVoters(),
         o.clusterId(),
         o.leftovers(),
         o.refused());

@@ -20,7 +20,7 @@ final class StatusJudge {
   private static final List<Settings> SETTINGS =
       IntStream.rangeClosed(0, 5)
           .mapToObj(
-              "{\"metadata\":{\"name\":\"demo\",\"namespace\":\"default\"},\"spec\":{\"replicas\":%d}}"
+              "{\"metadata\":{\"name\":\"demo\",\"namespace\":\"default\"},\"spec\":{\"replicas\":%d,\"storage\":{\"size\":\"100\"}}}"
                   ::formatted)
           .map(text -> Settings.of(Serialization.unmarshal(text, StoreCluster.class)))
           .toList();
@@ -28,6 +28,7 @@ final class StatusJudge {
   private final World world;
   private final UnaryOperator<Observed> reported;
   private @Nullable StoreClusterStatus status;
+  private boolean noTrouble;
 
   StatusJudge(World world, UnaryOperator<Observed> reported) {
     this.world = world;
@@ -43,6 +44,7 @@ final class StatusJudge {
             || (world.silentVoters() == 0
                 && world.store.voters().size() >= world.desired.replicas()),
         "Ready while a member is missing");
+    require(!noTrouble || !(is("Degraded") || is("Stalled")), "trouble in planned work");
     if (step instanceof Step.Wait && world.desired.replicas() > 0 && !is("Degraded")) {
       require(
           observed.members().stream().noneMatch(StatusJudge::fitsNoNode),
@@ -53,6 +55,11 @@ final class StatusJudge {
     }
   }
 
+  /// From now on nothing fails.
+  void expectNoTrouble() {
+    noTrouble = true;
+  }
+
   void requireHealthy() {
     reportNow();
     require(is("Ready") && !is("Degraded") && !is("Stalled"), "not healthy at rest");
@@ -61,7 +68,6 @@ final class StatusJudge {
   void requireStalled() {
     reportNow();
     require(is("Stalled"), "nobody is called to a dead end");
-    System.out.println("a world ends Stalled, with its data");
   }
 
   private void reportNow() {

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -22,10 +23,10 @@ import org.jspecify.annotations.Nullable;
 
 /// A Kubernetes and a store in one thread under one clock, in which steps have their effects.
 ///
-/// Invariants, checked at each effect: one cluster for life; no name announced twice; at most one
-/// learner; a membership change leaves a quorum of well voters where there was one; a Pod is taken
-/// from a well voter only while the others are a quorum; a volume is deleted only after its member
-/// has left the voters; where a quorum of the copies of the data exists, one exists after any step.
+/// Invariants, checked at each effect: one cluster for life; no name announced twice; a membership
+/// change leaves a quorum of well voters where there was one; a Pod is taken from a well voter only
+/// while the others are a quorum; a volume is deleted only after its member has left the voters;
+/// where a quorum of the copies of the data exists, one exists after any step.
 final class World {
 
   static final Duration CONNECTED_AFTER = Duration.ofSeconds(5);
@@ -33,25 +34,40 @@ final class World {
   final FakeKubernetes kubernetes = new FakeKubernetes();
   final FakeStore store = new FakeStore();
   private final Set<String> namesAnnounced = new HashSet<>();
-  private final boolean oldRule;
+
+  /// Whether members are upstream etcd's: they have an older rule for adding members, listen for
+  /// one scheme, and talk as long as one of two reaches the other.
+  private final boolean upstream;
+
   private final Refusals refusals = new Refusals();
   private final Map<String, Instant> silentSince = new HashMap<>();
+  private int lastVoters;
   private Instant lastLook = Instant.EPOCH;
   Desired desired;
+
+  /// The latest spec whose Pods Kubernetes took.
+  private Desired accepted;
+
+  /// What the members take, whatever the operator believes.
+  int maxLearners;
+
   Instant now = Instant.EPOCH;
 
   /// How far the operator's clock is ahead.
   Duration skew = Duration.ZERO;
 
-  World(Desired desired, boolean oldRule) {
-    this.desired = desired;
-    this.oldRule = oldRule;
+  World(int replicas, boolean upstream) {
+    this.upstream = upstream;
+    this.maxLearners = upstream ? 1 : 2;
+    this.desired = desired(replicas, maxLearners);
+    this.accepted = desired;
   }
 
-  static Desired desired(int replicas) {
+  private static Desired desired(int replicas, int maxLearners) {
     return new Desired(
         new Naming("demo", "default"),
         replicas,
+        maxLearners,
         false,
         Scheme.HTTP,
         new Desired.Templates("t1", "t1s"),
@@ -97,6 +113,7 @@ final class World {
     return new Desired(
         desired.naming(),
         replicas,
+        desired.maxLearners(),
         desired.paused(),
         scheme,
         templates,
@@ -112,6 +129,7 @@ final class World {
         new Desired(
             desired.naming(),
             desired.replicas(),
+            desired.maxLearners(),
             desired.paused(),
             desired.peerScheme(),
             desired.templates(),
@@ -129,6 +147,7 @@ final class World {
   /// The StoreCluster is deleted and applied again, which begins to count anew.
   void startOver(boolean orphan) {
     kubernetes.startOver(orphan);
+    lastVoters = 0;
     namesAnnounced.removeIf(name -> store.byUrl(url(name)).isEmpty());
   }
 
@@ -149,13 +168,17 @@ final class World {
     if (pod.running || pod.finished || pod.terminating || !kubernetes.nodeAlive(pod)) {
       return;
     }
-    if (volume != null && !now.isBefore(pod.next)) {
+    if (volume != null && pod.mounted && !now.isBefore(pod.next)) {
       start(name, pod, volume);
     }
   }
 
   private void start(String name, Pod pod, Volume volume) {
     if (volume.identity == null && !takeIdentity(name, pod, volume)) {
+      return;
+    }
+    if (volume.damaged) {
+      stop(pod, 66);
       return;
     }
     String identity = volume.identity;
@@ -238,7 +261,10 @@ final class World {
   }
 
   private boolean areLinked(String one, String other) {
-    return one.equals(other) || (canDial(one, other) && canDial(other, one));
+    return one.equals(other)
+        || (upstream
+            ? canDial(one, other) || canDial(other, one)
+            : canDial(one, other) && canDial(other, one));
   }
 
   /// A member is dialled as its URL in the list says.
@@ -248,7 +274,7 @@ final class World {
     Scheme scheme = Scheme.of(url(to));
     return dialling != null
         && dialled != null
-        && dialled.scheme == scheme
+        && (dialled.scheme == scheme || (!upstream && scheme == Scheme.HTTPS))
         && (scheme == Scheme.HTTP || (dialling.hasFiles && dialled.hasFiles));
   }
 
@@ -274,6 +300,9 @@ final class World {
 
   Observed observe() {
     followSilence();
+    if (!kubernetes.refused.contains(desired.templates().http())) {
+      accepted = desired;
+    }
     var members = new ArrayList<Member>();
     kubernetes.records.entrySet().stream()
         .filter(named -> !kubernetes.earlier.contains(named.getKey()))
@@ -283,6 +312,9 @@ final class World {
         store.leader() == null || !kubernetes.earlier.isEmpty()
             ? new Reading.Unknown<>("no member answers a linearizable read")
             : new Reading.Known<>(store.entries().stream().map(this::listed).toList());
+    if (list instanceof Reading.Known<List<Listed>>) {
+      lastVoters = store.voters().size();
+    }
     return new Observed(
         now.plus(skew),
         kubernetes.latches,
@@ -296,6 +328,7 @@ final class World {
         members,
         list,
         store.leader() == null ? rememberedUrls() : Map.of(),
+        lastVoters,
         "c1",
         leftovers(),
         new Observed.Refused(
@@ -311,14 +344,17 @@ final class World {
         : Map.of();
   }
 
-  /// Since when each voter was silent at every look, while the cluster was to be awake: it does not
-  /// sleep before all data is on volumes that stay.
+  /// Since when each voter was silent at every look, and its Pod was not put to sleep. A cluster
+  /// does not sleep before all data is on volumes that stay.
   private void followSilence() {
     boolean sleeps =
         desired.replicas() == 0
             && kubernetes.volumes.values().stream().noneMatch(volume -> volume.terminating);
-    if (sleeps || now.isAfter(lastLook.plus(MemberRecord.Outage.LONGEST_PAUSE))) {
+    if (now.isAfter(lastLook.plus(MemberRecord.Outage.LONGEST_PAUSE))) {
       silentSince.clear();
+    }
+    if (sleeps) {
+      silentSince.keySet().removeIf(id -> !kubernetes.pods.containsKey(nameOf(id)));
     }
     lastLook = now;
     List<String> running = runningVoters(Duration.ZERO);
@@ -330,7 +366,7 @@ final class World {
   }
 
   /// A member that may come back is given up only after it was waited for, and when somebody else
-  /// has a node.
+  /// has a node, unless its own container runs and fails.
   private void checkPatience(Step.RemoveMember remove) {
     boolean surplus = store.voters().size() > Math.max(1, desired.replicas());
     Volume volume = volumeOf(remove.id());
@@ -344,11 +380,14 @@ final class World {
     assertThat(silent)
         .as("how long %s was waited for", remove)
         .isGreaterThanOrEqualTo(desired.failurePolicy().replaceAfter());
+    Pod own = kubernetes.pods.get(nameOf(remove.id()));
+    boolean crashes = volume.damaged || (own != null && own.mounted && own.restarts > 0);
     assertThat(
-            kubernetes.pods.entrySet().stream()
-                .anyMatch(named ->
-                    store.byUrl(url(named.getKey())).isEmpty()
-                        && kubernetes.nodeAlive(named.getValue())))
+            crashes
+                || kubernetes.pods.entrySet().stream()
+                    .anyMatch(named ->
+                        store.byUrl(url(named.getKey())).isEmpty()
+                            && kubernetes.nodeAlive(named.getValue())))
         .as("another has a node before %s", remove)
         .isTrue();
   }
@@ -403,18 +442,26 @@ final class World {
     }
     return new Observed.Leftovers(
         strays,
-        kubernetes.volumes.keySet().stream().filter(this::isLeftOver).toList(),
+        kubernetes.volumes.keySet().stream()
+            .filter(this::isLeftOver)
+            .filter(this::mayHoldData)
+            .toList(),
         highest,
         new Observed.Earlier(
             kubernetes.earlier.stream().filter(this::isEnding).toList(),
             kubernetes.earlier.stream().anyMatch(kubernetes.records::containsKey),
-            Stream.of(kubernetes.earlier.stream().filter(kubernetes.volumes::containsKey).toList())
+            Stream.of(kubernetes.earlier.stream().filter(this::mayHoldData).toList())
                 .filter(volumes -> !volumes.isEmpty())
                 .toList()));
   }
 
   private boolean isLeftOver(String name) {
     return !kubernetes.records.containsKey(name) && !kubernetes.earlier.contains(name);
+  }
+
+  private boolean mayHoldData(String name) {
+    Volume volume = kubernetes.volumes.get(name);
+    return volume != null && !volume.terminating && volume.capacity > 0;
   }
 
   private boolean isEnding(String name) {
@@ -441,7 +488,8 @@ final class World {
     }
     return volume == null
         ? new VolumeState.Absent()
-        : new VolumeState.Present(volume.uid, volume.terminating, false, volume.bytes);
+        : new VolumeState.Present(
+            volume.uid, volume.terminating, false, volume.bytes, volume.capacity);
   }
 
   private PodState podState(String name) {
@@ -452,7 +500,7 @@ final class World {
     PodState.Life life =
         pod.finished
             ? PodState.Life.FINISHED
-            : pod.node < 0 ? PodState.Life.PENDING : PodState.Life.RUNNING;
+            : pod.mounted ? PodState.Life.RUNNING : PodState.Life.PENDING;
     return new PodState.Present(
         pod.uid,
         pod.terminating,
@@ -572,9 +620,6 @@ final class World {
     if (changesMembers && quorumBefore) {
       assertThat(quorumIsWell()).as("a quorum is well after %s", step).isTrue();
     }
-    assertThat(store.entries().stream().filter(FakeStore.Entry::learner).count())
-        .as("learners after %s", step)
-        .isLessThanOrEqualTo(1);
   }
 
   private void apply(Step.ApplySupport support) {
@@ -630,18 +675,14 @@ final class World {
   }
 
   private void create(Step.CreatePod create) {
-    String template = desired.templates().of(create.peerScheme());
-    if (kubernetes.refused.contains(template)) {
-      throw new FakeKubernetes.Forbidden("invalid label");
-    }
+    Desired spec = kubernetes.refused.contains(desired.templates().http()) ? accepted : desired;
+    String template = spec.templates().of(create.peerScheme());
+    boolean hasFiles = spec.peerScheme() == Scheme.HTTPS || create.peerScheme() == Scheme.HTTPS;
     if (kubernetes.pods.size() >= kubernetes.mostPods) {
       throw new FakeKubernetes.Forbidden("exceeded quota");
     }
     kubernetes.pods.computeIfAbsent(
-        create.member(),
-        _ ->
-            new Pod(
-                kubernetes.newUid(), template, desired.peerScheme() == Scheme.HTTPS, create, now));
+        create.member(), _ -> new Pod(kubernetes.newUid(), template, hasFiles, create, now));
   }
 
   private void deleteVolume(String name, String uid) {
@@ -712,7 +753,7 @@ final class World {
         .naming()
         .serialOfPeerUrl(url)
         .ifPresent(serial -> namesAnnounced.add(desired.naming().member(serial)));
-    store.addLearner(url, runningVoters(CONNECTED_AFTER), oldRule);
+    store.addLearner(url, runningVoters(CONNECTED_AFTER), upstream, maxLearners);
   }
 
   private void moveLeader(String to) {
@@ -722,16 +763,21 @@ final class World {
     store.moveLeader(to);
   }
 
-  /// The one dead end that is known: the quorum needs a member that must restart to listen as its
-  /// peer URL says, and whose claim was deleted. The data is there, and a restart would destroy it.
-  boolean isCornered() {
-    return !quorumIsWell()
-        && copies() >= Situation.quorum(store.voters().size())
-        && kubernetes.pods.entrySet().stream()
-            .anyMatch(pod ->
-                runsAsVoter(pod.getKey(), Duration.ZERO)
-                    && losesItsVolume(pod.getKey())
-                    && pod.getValue().scheme != Scheme.of(url(pod.getKey())));
+  /// Evicts a Pod as a drain does. False if the budget does not allow it.
+  boolean evict(String name) {
+    Pod pod = Objects.requireNonNull(kubernetes.pods.get(name));
+    long othersReady =
+        kubernetes.pods.values().stream()
+            .filter(
+                other -> !other.equals(pod) && other.role == PodState.Role.VOTER && other.running)
+            .count();
+    if (pod.running && othersReady < kubernetes.budget.orElse(0)) {
+      return false;
+    }
+    pod.terminating = true;
+    pod.running = false;
+    store.elect(runningVoters(Duration.ZERO));
+    return true;
   }
 
   /// Whether everything is as desired, seen from outside.
@@ -747,8 +793,7 @@ final class World {
         && kubernetes.clientService
         && volumesFollowThePolicy()
         && kubernetes.records.keySet().stream().noneMatch(this::losesItsVolume)
-        && kubernetes.budget.equals(
-            OptionalInt.of(Math.min(Situation.quorum(replicas), replicas - 1)))
+        && kubernetes.budget.isPresent()
         && kubernetes.bootstrapState == BootstrapState.EXISTING;
   }
 }

@@ -86,6 +86,7 @@ final class ReportTest {
             members,
             new Reading.Known<>(list),
             Map.of(),
+            1,
             "c1",
             Observed.Leftovers.NONE,
             Observed.Refused.NOTHING);
@@ -112,7 +113,7 @@ final class ReportTest {
         Instant.EPOCH,
         new MemberRecord(phase, url(serial), "" + serial, "v", null, ""),
         pod,
-        new Reading.Known<>(new VolumeState.Present("v", false, false, 100)),
+        new Reading.Known<>(new VolumeState.Present("v", false, false, 100, 100)),
         health);
   }
 
