@@ -13,6 +13,8 @@ import io.kvorum.operator.observe.Sight;
 import io.kvorum.operator.observe.StatusText;
 import io.kvorum.operator.plan.Health;
 import io.kvorum.operator.plan.Member;
+import io.kvorum.operator.plan.MemberRecord;
+import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Labels;
@@ -90,8 +92,8 @@ public final class Actor {
       case Step.SaveRecord save -> save(namespace, save);
       case Step.DeleteRecord(var name, var _) ->
           delete(client.resources(StoreMember.class).inNamespace(namespace).withName(name));
-      case Step.CreateVolume(var name, var bytes, var _) ->
-          create(settings, ClusterObjects.volume(settings, name, bytes));
+      case Step.CreateVolume(var name, var bytes, var scheme, var _) ->
+          create(settings, ClusterObjects.volume(settings, name, bytes, scheme));
       case Step.GrowVolume(var name, var bytes, var _) -> grow(namespace, name, bytes);
       case Step.DeleteVolume(var name, var uid, var _) ->
           delete(client.persistentVolumeClaims().inNamespace(namespace).withName(name), name, uid);
@@ -185,8 +187,22 @@ public final class Actor {
     if (!StatusText.record(there).equals(save.before())) {
       return new Outcome.NotMade("the record of " + save.member() + " is another by now");
     }
+    if (!save.record().peerUrl().equals(save.before().peerUrl())) {
+      noteScheme(namespace, save.member(), save.record());
+    }
     there.setStatus(StatusText.text(save.record()));
     return written(client.resource(there).updateStatus());
+  }
+
+  private void noteScheme(String namespace, String name, MemberRecord record) {
+    var claim = client.persistentVolumeClaims().inNamespace(namespace).withName(name);
+    HasMetadata there = claim.get();
+    if (there != null && there.getMetadata().getUid().equals(record.volumeUid())) {
+      String patch =
+          "{\"metadata\":{\"annotations\":{\"%s\":\"%s\"}}}"
+              .formatted(Labels.PEER_SCHEME, Scheme.of(record.peerUrl()).text());
+      recent.wrote(claim.patch(merge(), patch));
+    }
   }
 
   private Outcome grow(String namespace, String name, long bytes) {

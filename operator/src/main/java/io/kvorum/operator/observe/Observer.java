@@ -111,9 +111,6 @@ public final class Observer {
             supports(cluster, settings, volumes.values()),
             members,
             listed(settings, latches, list, members),
-            list instanceof Reading.Unknown<List<ListedMember>>
-                ? lastUrls(statuses, endpoints)
-                : Map.of(),
             Optional.ofNullable(cluster.getStatus())
                 .map(StoreClusterStatus::votingMembers)
                 .orElse(0),
@@ -220,24 +217,6 @@ public final class Observer {
       }
     }
     return new Reading.Unknown<>(why);
-  }
-
-  /// What members without a leader remember. Each may lack the latest change, so https wins: no URL
-  /// goes back.
-  private Map<String, String> lastUrls(
-      Map<String, StatusOutcome> statuses, Map<String, Endpoint> endpoints) {
-    var urls = new TreeMap<String, String>();
-    statuses.forEach((name, outcome) -> {
-      if (outcome instanceof StatusOutcome.Replied) {
-        for (ListedMember entry : stores.remembered(Objects.requireNonNull(endpoints.get(name)))) {
-          entry.peerUrls().stream()
-              .findFirst()
-              .ifPresent(url ->
-                  urls.merge(entry.id(), url, (a, b) -> Scheme.of(a) == Scheme.HTTPS ? a : b));
-        }
-      }
-    });
-    return urls;
   }
 
   private Reading<List<Listed>> listed(
@@ -415,14 +394,17 @@ public final class Observer {
                 pod.getMetadata().getDeletionTimestamp() != null));
       }
     });
-    var orphans = new ArrayList<String>();
+    var orphans = new TreeMap<String, Scheme>();
     int highest = 0;
     for (var volume : volumes.entrySet()) {
       highest = Math.max(highest, settings.naming().serial(volume.getKey()).orElse(0));
       if (!records.containsKey(volume.getKey())
           && mayHoldData(volume.getValue())
           && Labels.areOf(settings, volume.getValue().getMetadata().getLabels())) {
-        orphans.add(volume.getKey());
+        String scheme = Pods.annotation(volume.getValue(), Labels.PEER_SCHEME);
+        orphans.put(
+            volume.getKey(),
+            scheme.isEmpty() ? settings.desired().peerScheme() : Scheme.of(scheme + ":"));
       }
     }
     return new Observed.Leftovers(strays, orphans, highest, earlier(settings, volumes.values()));

@@ -47,7 +47,7 @@ final class Bootstrap {
       return new Step.Wait("the volume of " + seed.name() + " is unknown");
     }
     if (seed.record().volumeUid() == null) {
-      return s.createVolume(seed.name());
+      return s.createVolume(seed);
     }
     if (!Copies.dataIsThere(seed)) {
       return startAgain(s, seed, "it lost its volume before the cluster was formed");

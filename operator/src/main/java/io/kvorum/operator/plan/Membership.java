@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /// Who belongs to the cluster. Called only with a known list and a quorum of well voters.
@@ -172,7 +173,7 @@ final class Membership {
       String url = s.naming().peerUrl(name, s.schemeInUse());
       return Optional.of(new Step.CreateRecord(name, serial, false, url, whyAdd(s)));
     }
-    return next.record().volumeUid() == null ? Optional.of(s.createVolume(name)) : Optional.empty();
+    return next.record().volumeUid() == null ? Optional.of(s.createVolume(next)) : Optional.empty();
   }
 
   /// What is left to do until a node has started the Pod of a member that is not announced yet.
@@ -329,7 +330,8 @@ final class Membership {
   }
 
   private static Step announce(Situation s, String name) {
-    return new Step.AddLearner(name, s.naming().peerUrl(name, s.schemeInUse()), whyAdd(s));
+    String url = Objects.requireNonNull(s.member(name)).record().peerUrl();
+    return new Step.AddLearner(name, url, whyAdd(s));
   }
 
   private static String count(Situation s) {

@@ -1,23 +1,23 @@
 package io.kvorum.operator.plan;
 
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.SortedMap;
 import java.util.stream.Stream;
 
 /// Everything seen of a cluster in one look.
 ///
 /// `members` are those with a record, by serial; `membership` is the store's own linearizable list.
-/// While that is unknown, `lastUrls` are the peer URLs as members remember them, by member ID, and
-/// `lastVoters` is how many voters the list had when it was last read.
+/// While that is unknown, `lastVoters` is how many voters it had when it was last read.
 public record Observed(
     Instant now,
     Latches latches,
     Supports supports,
     List<Member> members,
     Reading<List<Listed>> membership,
-    Map<String, String> lastUrls,
     int lastVoters,
     String clusterId,
     Leftovers leftovers,
@@ -26,7 +26,7 @@ public record Observed(
   /// The volumes without a record, this cluster's and those an earlier one left.
   public List<String> existingVolumes() {
     return Stream.concat(
-            leftovers.volumes().stream(),
+            leftovers.volumes().keySet().stream(),
             leftovers.earlier().volumes().stream().flatMap(List::stream))
         .toList();
   }
@@ -56,12 +56,14 @@ public record Observed(
     EXISTING
   }
 
-  /// What bears the cluster's name and has no record: Pods (name and UID), volumes of this cluster,
-  /// and the highest serial any volume of that name carries, this cluster's or an earlier one's.
+  /// What bears the cluster's name and has no record: Pods (name and UID), volumes of this cluster
+  /// with the scheme of their member's peer URL, and the highest serial any volume of that name
+  /// carries, this cluster's or an earlier one's.
   public record Leftovers(
-      List<Stray> pods, List<String> volumes, int highestSerial, Earlier earlier) {
+      List<Stray> pods, SortedMap<String, Scheme> volumes, int highestSerial, Earlier earlier) {
 
-    public static final Leftovers NONE = new Leftovers(List.of(), List.of(), 0, Earlier.NONE);
+    public static final Leftovers NONE =
+        new Leftovers(List.of(), Collections.emptySortedMap(), 0, Earlier.NONE);
   }
 
   /// What is there of an earlier cluster of the same name: objects that are still being deleted

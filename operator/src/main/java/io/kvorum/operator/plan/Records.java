@@ -46,9 +46,7 @@ final class Records {
     String id = old.memberId() == null && seat != null ? seat.listed().id() : old.memberId();
     String volume = old.volumeUid() == null ? volumeUid(member) : old.volumeUid();
     if (!s.listKnown()) {
-      String own = member.health() instanceof Health.Up up ? up.memberId() : String.valueOf(id);
-      String url = s.observed().lastUrls().getOrDefault(own, old.peerUrl());
-      return new MemberRecord(old.phase(), url, id, volume, old.outage(), old.reason());
+      return new MemberRecord(old.phase(), old.peerUrl(), id, volume, old.outage(), old.reason());
     }
     if (seat == null) {
       Phase phase = id == null ? Phase.JOINING : Phase.GONE;

@@ -55,7 +55,7 @@ final class Repairs {
       case Reading.Unknown<VolumeState> _ -> Stream.empty();
       case Reading.Known<VolumeState>(VolumeState.Absent()) ->
           member.record().volumeUid() == null && !member.record().phase().votes()
-              ? Stream.of(s.createVolume(member.name()))
+              ? Stream.of(s.createVolume(member))
               : Stream.empty();
       case Reading.Known<VolumeState>(VolumeState.Foreign()) -> Stream.empty();
       case Reading.Known<VolumeState>(VolumeState.Present volume) ->
@@ -95,20 +95,6 @@ final class Repairs {
       return delete(member, pod, "it sees no leader, and there is a newer template to try");
     }
     Seat seat = s.seatOf(member);
-    boolean otherScheme = listensOtherwise(s, member, pod);
-    if (otherScheme
-        && seat != null
-        && s.voters().equals(List.of(seat))
-        && s.schemeOf(member) == Scheme.HTTP) {
-      // No learner could reach it, and it has no other voter to agree with.
-      String url = s.naming().peerUrl(member.name(), Scheme.HTTPS);
-      return Optional.of(
-          new Step.UpdatePeerUrl(member.name(), seat.listed().id(), url, "it listens for https"));
-    }
-    if (otherScheme && !member.seesLeader()) {
-      return delete(member, pod, "its peer URL has changed, and it listens as before")
-          .filter(_ -> s.observed().refused().pod().isEmpty());
-    }
     if (down && seat != null && cannotJoin(s, seat, pod)) {
       return delete(member, pod, "its initial-cluster list is out of date");
     }
@@ -130,12 +116,6 @@ final class Repairs {
     return member.isCutOff()
         && !anotherRestarts
         && (s.listKnown() || s.observed().members().stream().allMatch(Member::answers));
-  }
-
-  /// Whether its Pod was made for a peer URL of the other scheme.
-  private static boolean listensOtherwise(Situation s, Member member, PodState.Present pod) {
-    Scheme other = s.schemeOf(member) == Scheme.HTTPS ? Scheme.HTTP : Scheme.HTTPS;
-    return pod.initialPeerUrls().contains(s.naming().peerUrl(member.name(), other));
   }
 
   /// Who joins must name exactly the members that are there; who once joined is not asked again.

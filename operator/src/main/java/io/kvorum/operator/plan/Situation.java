@@ -265,8 +265,9 @@ final class Situation {
         latches().begin(kind, target, observed.now(), reason), kind.text() + " begins: " + reason);
   }
 
-  Step createVolume(String member) {
-    return new Step.CreateVolume(member, newVolumeBytes(), "its data needs a place");
+  Step createVolume(Member member) {
+    return new Step.CreateVolume(
+        member.name(), newVolumeBytes(), schemeOf(member), "its data needs a place");
   }
 
   /// A new volume is no smaller than the others, which may have been larger once: it gets their

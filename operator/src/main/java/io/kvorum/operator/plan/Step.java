@@ -59,7 +59,9 @@ public sealed interface Step {
 
   record DeleteRecord(String member, String reason) implements Step {}
 
-  record CreateVolume(String member, long bytes, String reason) implements Step {}
+  /// The claim tells the scheme of the member's peer URL, for when its record is gone.
+  record CreateVolume(String member, long bytes, Scheme peerScheme, String reason)
+      implements Step {}
 
   record GrowVolume(String member, long bytes, String reason) implements Step {}
 

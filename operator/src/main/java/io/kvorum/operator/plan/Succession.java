@@ -73,16 +73,17 @@ final class Succession {
     boolean recordsAreLost = recorded < s.observed().lastVoters() && !s.sleeps();
     boolean unheard = s.latches().clusterId() == null;
     return s.latches().bootstrapped() && !s.listKnown() && (unheard || recordsAreLost)
-        ? s.observed().leftovers().volumes().stream().map(name -> takeUp(s, name))
+        ? s.observed().leftovers().volumes().entrySet().stream()
+            .map(volume -> takeUp(s, volume.getKey(), volume.getValue()))
         : Stream.empty();
   }
 
-  private static Step takeUp(Situation s, String name) {
+  private static Step takeUp(Situation s, String name, Scheme scheme) {
     return new Step.CreateRecord(
         name,
         s.naming().serial(name).orElseThrow(),
         true,
-        s.naming().peerUrl(name, s.desired().peerScheme()),
+        s.naming().peerUrl(name, scheme),
         "its volume is there");
   }
 }

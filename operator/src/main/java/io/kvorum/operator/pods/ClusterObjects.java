@@ -22,6 +22,7 @@ import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreMemberSpec;
 import io.kvorum.operator.plan.Naming;
 import io.kvorum.operator.plan.PodState;
+import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import java.util.List;
 import java.util.Map;
@@ -142,11 +143,13 @@ public final class ClusterObjects {
     return pod;
   }
 
-  public static PersistentVolumeClaim volume(Settings settings, String member, long bytes) {
+  public static PersistentVolumeClaim volume(
+      Settings settings, String member, long bytes, Scheme peerScheme) {
     boolean asWritten = bytes == Settings.bytes(settings.size());
     return new PersistentVolumeClaimBuilder()
         .withMetadata(
             metadata(settings, member)
+                .addToAnnotations(Labels.PEER_SCHEME, peerScheme.text())
                 .addToLabels(Labels.MEMBER, member)
                 .addToLabels(
                     settings.tlsDefaults() ? Map.of(Labels.TLS_DEFAULTS, "true") : Map.of())

@@ -17,6 +17,11 @@ public final class Labels {
   public static final String SPEC = "kvorum.io/spec-hash";
   static final String TRUST = "kvorum.io/trust-hash";
   public static final String CLIENT_SCHEME = "kvorum.io/client-scheme";
+
+  /// On a volume claim: how the member on it is dialled. It may still say http when the member has
+  /// changed to https, never the other way round.
+  public static final String PEER_SCHEME = "kvorum.io/peer-scheme";
+
   public static final String RESERVED_PREFIX = "kvorum.io/";
 
   /// Keeps a StoreCluster until the operator has seen to its volumes.

@@ -145,20 +145,7 @@ public final class Stores implements AutoCloseable {
                         .setKey(ByteString.copyFromUtf8("\0"))
                         .setCountOnly(true)
                         .build()));
-    return memberList(endpoint, true);
-  }
-
-  /// The member list as one member last heard of it; empty when it does not say.
-  public List<ListedMember> remembered(Endpoint endpoint) {
-    try {
-      return memberList(endpoint, false);
-    } catch (StoreException _) {
-      return List.of();
-    }
-  }
-
-  private List<ListedMember> memberList(Endpoint endpoint, boolean linearizable) {
-    var request = MemberListRequest.newBuilder().setLinearizable(linearizable).build();
+    var request = MemberListRequest.newBuilder().setLinearizable(true).build();
     return call(
         endpoint,
         "MemberList",

@@ -61,7 +61,7 @@ final class ActorTest {
                   true, true, OptionalInt.of(2), Observed.BootstrapState.EXISTING, false, true),
               List.of(),
               new Reading.Known<>(List.of()),
-              Map.of(),
+              0,
               "c1",
               Observed.Leftovers.NONE,
               Observed.Refused.NOTHING),

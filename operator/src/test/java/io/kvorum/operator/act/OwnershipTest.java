@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Labels;
@@ -39,8 +40,8 @@ final class OwnershipTest {
     cluster.getMetadata().setFinalizers(List.of(Labels.FINALIZER, "other/one"));
     cluster.setSpec(settings.spec());
     client.resource(cluster).create();
-    client.resource(ClusterObjects.volume(settings, "demo-1", 1)).create();
-    client.resource(ClusterObjects.volume(settings, "demo-2", 1)).create();
+    client.resource(ClusterObjects.volume(settings, "demo-1", 1, Scheme.HTTP)).create();
+    client.resource(ClusterObjects.volume(settings, "demo-2", 1, Scheme.HTTP)).create();
   }
 
   private List<PersistentVolumeClaim> claims() {
@@ -105,7 +106,7 @@ final class OwnershipTest {
     create(before);
     client.resource(ClusterObjects.clientService(before)).create();
     Settings other = new Settings(before.naming(), "u0", before.spec());
-    client.resource(ClusterObjects.volume(other, "demo-3", 1)).create();
+    client.resource(ClusterObjects.volume(other, "demo-3", 1, Scheme.HTTP)).create();
     new Ownership(client, _ -> {}).inherit(now);
     assertThat(claims())
         .filteredOn(claim -> Labels.areOf(now, claim.getMetadata().getLabels()))

@@ -18,6 +18,7 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.operator.plan.Observed;
 import io.kvorum.operator.plan.Reading;
+import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
 import io.kvorum.operator.pods.ClusterObjects;
@@ -69,7 +70,8 @@ final class ObserverTest {
   }
 
   private static PersistentVolumeClaim volumeOf(String uid) {
-    PersistentVolumeClaim volume = ClusterObjects.volume(Settings.of(cluster(uid)), "demo-1", 1);
+    PersistentVolumeClaim volume =
+        ClusterObjects.volume(Settings.of(cluster(uid)), "demo-1", 1, Scheme.HTTP);
     volume.getMetadata().setUid("claim");
     return volume;
   }

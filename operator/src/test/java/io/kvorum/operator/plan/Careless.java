@@ -98,7 +98,6 @@ final class Careless {
             o.supports(),
             o.members(),
             o.membership(),
-            o.lastUrls(),
             o.lastVoters(),
             o.clusterId(),
             o.leftovers(),
@@ -161,7 +160,6 @@ final class Careless {
             o.supports(),
             o.members(),
             o.membership(),
-            o.lastUrls(),
             o.lastVoters(),
             o.clusterId(),
             new Observed.Leftovers(
@@ -242,7 +240,6 @@ final class Careless {
                 volumesMarked),
             o.members(),
             o.membership(),
-            o.lastUrls(),
             o.lastVoters(),
             o.clusterId(),
             o.leftovers(),

@@ -72,6 +72,7 @@ final class FakeKubernetes {
     final String uid;
     long bytes;
     long capacity;
+    Scheme peerScheme;
     boolean terminating;
 
     /// A member that starts on it finds its data damaged.
@@ -83,7 +84,8 @@ final class FakeKubernetes {
     int node = -1;
     @Nullable String identity;
 
-    Volume(String uid, long bytes) {
+    Volume(String uid, long bytes, Scheme peerScheme) {
+      this.peerScheme = peerScheme;
       this.uid = uid;
       this.bytes = bytes;
     }

@@ -13,11 +13,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Reads one observation as text and answers with the step the planner takes on it.
+/// Reads one observation as text and answers with the step the planner takes on it, and with what a
+/// person has to do.
 ///
 /// `desired`, `cluster` and `list` lines change the defaults, which are a formed cluster of three
 /// that nothing is done to; every other line is a member: its name, then words.
@@ -71,7 +73,10 @@ final class PlanScript {
         default -> member(line);
       }
     }
-    return StepText.of(Planner.next(desired(), observed()).step());
+    return StepText.of(Planner.next(desired(), observed()).step())
+        + Stall.of(desired(), observed())
+            .map(stall -> "\nStalled %s — %s".formatted(stall.reason(), stall.why()))
+            .orElse("");
   }
 
   private static String id(Map<String, String> line) {
@@ -124,8 +129,7 @@ final class PlanScript {
             true),
         members,
         unknown.isEmpty() ? new Reading.Known<>(listed) : new Reading.Unknown<>(unknown),
-        Map.of(),
-        voters,
+        Integer.parseInt(cluster.getOrDefault("lastVoters", "" + voters)),
         "c1",
         leftovers(),
         new Observed.Refused(cluster.getOrDefault("podRefused", "").replace('_', ' '), Map.of()));
@@ -136,7 +140,7 @@ final class PlanScript {
     String volume = cluster.get("orphan");
     return new Observed.Leftovers(
         stray == null ? List.of() : List.of(new Observed.Stray(stray, "u", false)),
-        volume == null ? List.of() : List.of(volume),
+        new TreeMap<>(volume == null ? Map.of() : Map.of(volume, Scheme.HTTP)),
         Integer.parseInt(cluster.getOrDefault("highestVolume", "0")),
         new Observed.Earlier(
             List.of(),

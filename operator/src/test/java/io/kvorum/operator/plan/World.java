@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -327,21 +328,12 @@ final class World {
             volumesFollowThePolicy()),
         members,
         list,
-        store.leader() == null ? rememberedUrls() : Map.of(),
         lastVoters,
         "c1",
         leftovers(),
         new Observed.Refused(
             kubernetes.refused.contains(desired.templates().http()) ? "invalid label" : "",
             refusals.at(now.plus(skew))));
-  }
-
-  private Map<String, String> rememberedUrls() {
-    boolean anybodyRuns = kubernetes.volumes.keySet().stream().anyMatch(this::runs);
-    return anybodyRuns
-        ? store.entries().stream()
-            .collect(Collectors.toMap(FakeStore.Entry::id, FakeStore.Entry::url))
-        : Map.of();
   }
 
   /// Since when each voter was silent at every look, and its Pod was not put to sleep. A cluster
@@ -440,18 +432,21 @@ final class World {
     for (String name : kubernetes.volumes.keySet()) {
       highest = Math.max(highest, desired.naming().serial(name).orElseThrow());
     }
+    var volumes = new TreeMap<String, Scheme>();
+    kubernetes.volumes.forEach((name, volume) -> {
+      if (isLeftOver(name) && mayHoldData(name)) {
+        volumes.put(name, volume.peerScheme);
+      }
+    });
     return new Observed.Leftovers(
         strays,
-        kubernetes.volumes.keySet().stream()
-            .filter(this::isLeftOver)
-            .filter(this::mayHoldData)
-            .toList(),
+        volumes,
         highest,
         new Observed.Earlier(
             kubernetes.earlier.stream().filter(this::isEnding).toList(),
             kubernetes.earlier.stream().anyMatch(kubernetes.records::containsKey),
             Stream.of(kubernetes.earlier.stream().filter(this::mayHoldData).toList())
-                .filter(volumes -> !volumes.isEmpty())
+                .filter(names -> !names.isEmpty())
                 .toList()));
   }
 
@@ -560,7 +555,7 @@ final class World {
       case Step.CreateRecord create -> create(create);
       case Step.SaveRecord save -> save(save);
       case Step.DeleteRecord(var name, var _) -> kubernetes.records.remove(name);
-      case Step.CreateVolume(var name, var bytes, var _) -> createVolume(name, bytes);
+      case Step.CreateVolume create -> create(create);
       case Step.GrowVolume(var name, var bytes, var _) -> growVolume(name, bytes);
       case Step.DeleteVolume(var name, var uid, var _) -> deleteVolume(name, uid);
       case Step.CreatePod create -> create(create);
@@ -577,11 +572,13 @@ final class World {
     }
   }
 
-  private void createVolume(String name, long bytes) {
+  private void create(Step.CreateVolume create) {
+    String name = create.member();
     if (kubernetes.foreign.contains(name)) {
       throw new FakeKubernetes.Forbidden("the claim is somebody else's");
     }
-    kubernetes.volumes.computeIfAbsent(name, _ -> new Volume(kubernetes.newUid(), bytes));
+    kubernetes.volumes.computeIfAbsent(
+        name, _ -> new Volume(kubernetes.newUid(), create.bytes(), create.peerScheme()));
   }
 
   private void growVolume(String name, long bytes) {
@@ -652,6 +649,10 @@ final class World {
     Recorded old = kubernetes.records.get(save.member());
     if (old == null || !old.record().equals(save.before())) {
       throw new FakeStore.Refused("409 Conflict");
+    }
+    Volume volume = kubernetes.volumes.get(save.member());
+    if (volume != null && !save.record().peerUrl().equals(save.before().peerUrl())) {
+      volume.peerScheme = Scheme.of(save.record().peerUrl());
     }
     kubernetes.records.put(
         save.member(), new Recorded(old.serial(), old.seed(), old.createdAt(), save.record()));

@@ -38,7 +38,10 @@ final class ObjectsGoldenTest {
                   ClusterObjects.disruptionBudget(settings, 2),
                   ClusterObjects.bootstrapState(settings, true),
                   ClusterObjects.volume(
-                      settings, settings.naming().member(1), settings.desired().volumeBytes()));
+                      settings,
+                      settings.naming().member(1),
+                      settings.desired().volumeBytes(),
+                      settings.desired().peerScheme()));
           case "services" ->
               Stream.of(
                   ClusterObjects.peerService(settings), ClusterObjects.clientService(settings));

@@ -95,7 +95,7 @@ final class PodTemplateTest {
       Settings earlier = cluster(1, "{}", status);
 
       assertThat(
-              Settings.of(again, List.of(ClusterObjects.volume(earlier, "demo-1", 1)))
+              Settings.of(again, List.of(ClusterObjects.volume(earlier, "demo-1", 1, Scheme.HTTP)))
                   .tlsDefaults())
           .isEqualTo(status.equals("null"));
     }

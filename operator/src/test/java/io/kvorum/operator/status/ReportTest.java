@@ -85,7 +85,6 @@ final class ReportTest {
                 true, true, OptionalInt.of(2), Observed.BootstrapState.EXISTING, false, true),
             members,
             new Reading.Known<>(list),
-            Map.of(),
             1,
             "c1",
             Observed.Leftovers.NONE,

@@ -51,6 +51,35 @@ final class AutoTlsTest {
     }
   }
 
+  /// As while a cluster changes to TLS: one member is dialled by it already, the other not yet.
+  @Test
+  void peerPortWithBothSchemes_takesEither() {
+    try (var cluster = new MemberCluster(Product.KVORUM, folder, 2)) {
+      String changed = cluster.member(0).peerUrl();
+      String initial = cluster.initialCluster().replace(changed, secure(changed));
+      for (MemberProcess member : cluster.members()) {
+        String own = member.peerUrl();
+        member.start(
+            member
+                .launch()
+                .with(member.flags("--", true, initial, "new").toArray(String[]::new))
+                .with(
+                    "--peer-auto-tls",
+                    "--listen-peer-urls=" + own + "," + secure(own),
+                    "--initial-advertise-peer-urls=" + own.replace(changed, secure(changed))));
+      }
+      Await.until(
+          "a put, which takes both",
+          BOUND,
+          () ->
+              Program.command("etcdctl", "--endpoints=" + cluster.member(0).clientUrl())
+                  .with("put", "a", "b")
+                  .run(BOUND)
+                  .output()
+                  .equals("OK\n"));
+    }
+  }
+
   private static String secure(String text) {
     return text.replace("http://", "https://");
   }
