@@ -8,6 +8,7 @@ import io.kvorum.operator.plan.Step;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +43,9 @@ final class Renewals {
             && step instanceof Step.SaveLatches(Latches next, var _)
             && isRenewal(next.operation());
     if (begins && !underWay.contains(cluster) && underWay.size() >= most) {
-      return new Step.Wait("its members are renewed after those of another cluster");
+      return new Step.Wait(
+          "its members are renewed after those of %s; if that is stuck, mend it or set its spec.paused"
+              .formatted(names()));
     }
     if (goesOn || begins) {
       underWay.add(cluster);
@@ -50,6 +53,13 @@ final class Renewals {
       underWay.remove(cluster);
     }
     return step;
+  }
+
+  private String names() {
+    return underWay.stream()
+        .map(id -> "StoreCluster %s/%s".formatted(id.getNamespace().orElse(""), id.getName()))
+        .sorted()
+        .collect(Collectors.joining(" or "));
   }
 
   synchronized void forget(ResourceID cluster) {

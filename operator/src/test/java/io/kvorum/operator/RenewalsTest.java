@@ -30,7 +30,8 @@ final class RenewalsTest {
   void secondCluster_waitsForTheFirst_andRepairsGoOn() {
     var renewals = new Renewals(1);
     assertThat(renewals.admit(ONE, Latches.NONE, BEGIN)).isEqualTo(BEGIN);
-    assertThat(renewals.admit(OTHER, Latches.NONE, BEGIN)).isInstanceOf(Step.Wait.class);
+    assertThat(renewals.admit(OTHER, Latches.NONE, BEGIN).reason())
+        .contains("StoreCluster default/one", "spec.paused");
     assertThat(renewals.admit(OTHER, Latches.NONE, REPAIR)).isEqualTo(REPAIR);
     assertThat(renewals.admit(ONE, RENEWS, new Step.Wait("it starts")))
         .isInstanceOf(Step.Wait.class);
