@@ -22,6 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,10 @@ final class PodTrial {
 
   /// What an admission webhook is said to do that cannot be asked without consequences.
   private static final String NO_DRY_RUN = "does not support dry run";
+
+  private static final Pattern QUOTA =
+      Pattern.compile(
+          "exceeded quota: \\S+, requested: (?<requested>\\S+), used: (?<used>\\S+), limited: (?<limited>\\S+)");
 
   private record Answer(String template, String refusal, Instant at) {}
 
@@ -58,10 +64,8 @@ final class PodTrial {
             .filter(pod -> !template.equals(PodTemplate.identity(settings, pod)))
             .findFirst()
             .orElse(null);
-    // Kubernetes drops a misspelt field of a Pod unless it is asked as here.
-    boolean firstWithPatch =
-        pods.isEmpty() && desired.replicas() > 0 && settings.podTemplate().spec() != null;
-    if (older == null && !firstWithPatch) {
+    boolean lacksAll = pods.isEmpty() && desired.replicas() > 0;
+    if (older == null && !lacksAll) {
       answers.remove(settings.uid());
       return "";
     }
@@ -93,22 +97,54 @@ final class PodTrial {
     } catch (KubernetesClientException e) {
       String words = Refusal.words(e).orElse("it cannot be asked: " + e.getMessage());
       boolean roomComesBack =
-          words.contains("exceeded quota") && older != null && !asksForMore(older, wanted);
-      return roomComesBack || words.contains(NO_DRY_RUN) ? "" : words;
+          older != null && !asksForMore(older, wanted) && fitsInPlaceOf(older, words);
+      // The name is looked at last, when the Pod has passed everything else.
+      boolean nameIsTaken =
+          e.getStatus() != null && "AlreadyExists".equals(e.getStatus().getReason());
+      return roomComesBack || nameIsTaken || words.contains(NO_DRY_RUN) ? "" : words;
     }
   }
 
-  /// A full quota refuses one Pod more and takes one that replaces another, unless it is larger.
-  private static boolean asksForMore(Pod older, Pod wanted) {
-    Map<String, BigDecimal> before = resources(older);
-    return resources(wanted).entrySet().stream()
-        .anyMatch(each ->
-            each.getValue().compareTo(before.getOrDefault(each.getKey(), BigDecimal.ZERO)) > 0);
+  /// Whether the words are those of a quota that refuses one Pod more, and would take one that
+  /// replaces another. One that was lowered below what is used takes neither.
+  private static boolean fitsInPlaceOf(Pod older, String words) {
+    Matcher quota = QUOTA.matcher(words);
+    if (!quota.find()) {
+      return false;
+    }
+    Map<String, BigDecimal> room = resources(older);
+    Map<String, BigDecimal> needed = amounts(quota.group("requested"));
+    amounts(quota.group("used")).forEach((name, used) -> needed.merge(name, used, BigDecimal::add));
+    amounts(quota.group("limited"))
+        .forEach((name, limit) -> room.merge(name, limit, BigDecimal::add));
+    return !exceeds(needed, room);
   }
 
-  /// Requests and limits of all containers together.
+  /// Reads `cpu=500m,pods=1`, with the names that `resources` gives.
+  private static Map<String, BigDecimal> amounts(String text) {
+    var amounts = new HashMap<String, BigDecimal>();
+    for (String each : text.split(",", -1)) {
+      String[] pair = each.split("=", 2);
+      String name = pair[0].matches(".*[./].*|pods") ? pair[0] : "requests." + pair[0];
+      amounts.put(name, new Quantity(pair[1]).getNumericalAmount());
+    }
+    return amounts;
+  }
+
+  /// Room for a larger one may be there for the first member and not for the last.
+  private static boolean asksForMore(Pod older, Pod wanted) {
+    return exceeds(resources(wanted), resources(older));
+  }
+
+  private static boolean exceeds(Map<String, BigDecimal> amounts, Map<String, BigDecimal> limits) {
+    return amounts.entrySet().stream()
+        .anyMatch(each ->
+            each.getValue().compareTo(limits.getOrDefault(each.getKey(), BigDecimal.ZERO)) > 0);
+  }
+
+  /// What a quota counts: the Pod itself, and requests and limits of all containers together.
   private static Map<String, BigDecimal> resources(Pod pod) {
-    var sums = new HashMap<String, BigDecimal>();
+    var sums = new HashMap<>(Map.of("pods", BigDecimal.ONE, "count/pods", BigDecimal.ONE));
     Stream.concat(
             pod.getSpec().getContainers().stream(), pod.getSpec().getInitContainers().stream())
         .map(Container::getResources)

@@ -24,7 +24,9 @@ import org.junit.jupiter.api.Test;
 @EnableKubernetesMockClient(https = false)
 final class PodTrialTest {
 
-  private static final String QUOTA = "pods \"demo-0\" is forbidden: exceeded quota: team";
+  private static final String QUOTA =
+      "pods \"demo-0\" is forbidden: exceeded quota: team, requested: cpu=500m,pods=1,"
+          + " used: cpu=3,pods=3, limited: cpu=3,pods=3";
 
   @SuppressWarnings("NullAway.Init") // The extension fills both in.
   private KubernetesMockServer server;
@@ -56,13 +58,15 @@ final class PodTrialTest {
   }
 
   private void answer(int code, String message) {
-    Status status =
-        new StatusBuilder().withStatus("Failure").withCode(code).withMessage(message).build();
+    answer(new StatusBuilder().withCode(code).withMessage(message).build());
+  }
+
+  private void answer(Status status) {
     server
         .expect()
         .post()
         .withPath("/api/v1/namespaces/default/pods?fieldValidation=Strict&dryRun=All")
-        .andReturn(code, status)
+        .andReturn(status.getCode(), status)
         .once();
   }
 
@@ -97,5 +101,28 @@ final class PodTrialTest {
   void webhookThatCannotBeAsked_stopsNothing() {
     answer(400, "admission webhook \"a.b\" does not support dry run");
     assertThat(refusal("2")).isEmpty();
+  }
+
+  @Test
+  void quotaThatIsBelowWhatIsUsed_stopsEveryPod() {
+    for (String limits : List.of("cpu=2,pods=3", "cpu=3,pods=2")) {
+      String words = QUOTA.replace("limited: cpu=3,pods=3", "limited: " + limits);
+      answer(403, words);
+      assertThat(refusal("500m")).isEqualTo(words);
+    }
+  }
+
+  @Test
+  void podOfSomebodyElseWithTheTrialsName_stopsNothing() {
+    answer(new StatusBuilder().withCode(409).withReason("AlreadyExists").build());
+    assertThat(refusal("2")).isEmpty();
+  }
+
+  @Test
+  void clusterWithoutPods_asksToo() {
+    answer(422, "invalid");
+    Settings wanted = settings("1");
+    assertThat(new PodTrial(client).refusal(wanted, wanted.desired(), List.of(), Instant.EPOCH))
+        .isEqualTo("invalid");
   }
 }
