@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Which objects belong to a cluster.
 ///
-/// Its volumes go with it or outlive it, as the spec says at its deletion. Those that go are owned
-/// by the StoreCluster, and Kubernetes deletes them after it. Such a cluster has a finalizer: were
-/// the spec changed and the cluster deleted at once, they would still be owned.
+/// Its volumes go with it or outlive it, as the spec says at its deletion. A living cluster owns
+/// none: Kubernetes would delete them without asking what the spec says by then. One whose volumes
+/// are to go has a finalizer, under which it is made their owner.
 ///
 /// What an earlier cluster of the same name left, and nobody owns, it can take over.
 public final class Ownership {
@@ -40,10 +40,8 @@ public final class Ownership {
           PodDisruptionBudget.class,
           StoreMember.class);
 
-  /// The finalizers of Kubernetes' garbage collector.
+  /// A finalizer of Kubernetes' garbage collector.
   private static final String ORPHANS = "orphan";
-
-  private static final String DELETES_OBJECTS_FIRST = "foregroundDeletion";
 
   private static final PatchContext JSON_PATCH =
       new PatchContext.Builder()
@@ -66,9 +64,10 @@ public final class Ownership {
   /// Lets a cluster that is being deleted go, with its volumes or without, as the spec says by now.
   /// No volume gets an owner when the cluster's objects are to outlive it.
   public void letGo(Settings settings) {
-    if (settings.keepsVolumesOfDeletedCluster() || takesItsObjectsAlong(settings)) {
-      unmarked(settings).forEach(volume -> claim(settings, volume));
-    }
+    boolean go = !settings.keepsVolumesOfDeletedCluster() && takesItsObjectsAlong(settings);
+    volumes(settings)
+        .filter(volume -> ClusterObjects.isOwned(settings, volume) != go)
+        .forEach(volume -> claim(settings, volume, go));
     letDeletionWait(settings, false);
   }
 
@@ -76,21 +75,23 @@ public final class Ownership {
   /// Kubernetes collects the volumes whose owner is gone.
   public void sendAfter(Settings settings) {
     if (!settings.keepsVolumesOfDeletedCluster()) {
-      unmarked(settings).forEach(volume -> claim(settings, volume));
+      volumes(settings).forEach(volume -> claim(settings, volume, true));
     }
   }
 
   /// Whoever deletes a cluster and orphans its objects has Kubernetes take the owners away, under a
-  /// finalizer for that time. What is unclear counts as orphaned.
+  /// finalizer for that time. After it they are there without an owner; after a deletion in the
+  /// foreground they are gone.
   private boolean takesItsObjectsAlong(Settings settings) {
     StoreCluster there = cluster(settings);
     if (there == null || there.hasFinalizer(ORPHANS)) {
       return false;
     }
-    return there.hasFinalizer(DELETES_OBJECTS_FIRST)
-        || objects(settings, StoreMember.class)
-            .flatMap(record -> record.getMetadata().getOwnerReferences().stream())
-            .anyMatch(owner -> settings.uid().equals(owner.getUid()));
+    return TYPES.stream()
+        .filter(type -> type != PersistentVolumeClaim.class)
+        .flatMap(type -> objects(settings, type))
+        .filter(object -> Labels.areOf(settings, object.getMetadata().getLabels()))
+        .allMatch(object -> ClusterObjects.isOwned(settings, object));
   }
 
   private @Nullable StoreCluster cluster(Settings settings) {
@@ -101,16 +102,18 @@ public final class Ownership {
         .get();
   }
 
-  /// Marks one of the volumes that are not as the spec says.
+  /// Marks one of the volumes that are not as they would be written now.
   Outcome mark(Settings settings) {
-    unmarked(settings).findFirst().ifPresent(volume -> claim(settings, volume));
+    volumes(settings)
+        .filter(volume -> !ClusterObjects.isMarked(settings, volume))
+        .findFirst()
+        .ifPresent(volume -> claim(settings, volume));
     return new Outcome.Made();
   }
 
-  private Stream<PersistentVolumeClaim> unmarked(Settings settings) {
+  private Stream<PersistentVolumeClaim> volumes(Settings settings) {
     return objects(settings, PersistentVolumeClaim.class)
-        .filter(volume -> Labels.areOf(settings, volume.getMetadata().getLabels()))
-        .filter(volume -> !ClusterObjects.isMarked(settings, volume));
+        .filter(volume -> Labels.areOf(settings, volume.getMetadata().getLabels()));
   }
 
   /// Takes over everything one earlier cluster left: the one whose members run, if there are any.
@@ -146,12 +149,20 @@ public final class Ownership {
         .stream();
   }
 
+  /// Gives an object the labels and the owner that it has in a living cluster.
   private void claim(Settings settings, HasMetadata object) {
+    claim(settings, object, !(object instanceof PersistentVolumeClaim));
+  }
+
+  private void claim(Settings settings, HasMetadata object, boolean owned) {
+    var owners = new ArrayList<>(object.getMetadata().getOwnerReferences());
+    owners.removeIf(owner -> settings.uid().equals(owner.getUid()));
+    if (owned) {
+      owners.add(ClusterObjects.owner(settings));
+    }
     var operations = new ArrayList<Operation>();
     operations.add(new Operation("add", label(Labels.CLUSTER_UID), settings.uid()));
-    operations.add(
-        new Operation(
-            "add", "/metadata/ownerReferences", ClusterObjects.ownersOf(settings, object)));
+    operations.add(new Operation("add", "/metadata/ownerReferences", owners));
     if (object instanceof PersistentVolumeClaim
         && object.getMetadata().getLabels().containsKey(Labels.INSTANCE)) {
       operations.add(new Operation("remove", label(Labels.INSTANCE), null));

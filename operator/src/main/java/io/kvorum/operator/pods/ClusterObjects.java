@@ -27,14 +27,13 @@ import io.kvorum.operator.plan.Step;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
 
 /// The objects around the members' Pods.
 public final class ClusterObjects {
 
   private ClusterObjects() {}
 
-  /// Everything belongs to the StoreCluster and goes with it.
+  /// Everything but the volumes belongs to the StoreCluster and goes with it.
   public static OwnerReference owner(Settings settings) {
     return new OwnerReferenceBuilder()
         .withApiVersion(Api.GROUP + "/" + Api.VERSION)
@@ -154,7 +153,7 @@ public final class ClusterObjects {
                 .addToLabels(
                     settings.tlsDefaults() ? Map.of(Labels.TLS_DEFAULTS, "true") : Map.of())
                 .removeFromLabels(Labels.INSTANCE)
-                .withOwnerReferences(ownersOfVolumes(settings))
+                .withOwnerReferences(List.of())
                 .build())
         .withNewSpec()
         .withAccessModes("ReadWriteOnce")
@@ -166,30 +165,15 @@ public final class ClusterObjects {
         .build();
   }
 
-  /// A volume that outlives its cluster has no owner.
-  private static List<OwnerReference> ownersOfVolumes(Settings settings) {
-    return settings.keepsVolumesOfDeletedCluster() ? List.of() : List.of(owner(settings));
+  /// Whether Kubernetes deletes the object with the cluster.
+  public static boolean isOwned(Settings settings, HasMetadata object) {
+    return object.getMetadata().getOwnerReferences().stream()
+        .anyMatch(owner -> settings.uid().equals(owner.getUid()));
   }
 
-  /// The owners an object of the cluster shall have, with those that others gave it.
-  public static List<OwnerReference> ownersOf(Settings settings, HasMetadata object) {
-    Stream<OwnerReference> others =
-        object.getMetadata().getOwnerReferences().stream()
-            .filter(owner -> !settings.uid().equals(owner.getUid()));
-    return Stream.concat(
-            others,
-            object instanceof PersistentVolumeClaim
-                ? ownersOfVolumes(settings).stream()
-                : Stream.of(owner(settings)))
-        .toList();
-  }
-
-  /// Whether a volume's owner and labels are as they would be written now.
+  /// Whether a volume is as it would be written now: with its labels, and not owned.
   public static boolean isMarked(Settings settings, PersistentVolumeClaim volume) {
-    boolean owned =
-        volume.getMetadata().getOwnerReferences().stream()
-            .anyMatch(owner -> settings.uid().equals(owner.getUid()));
-    return owned != settings.keepsVolumesOfDeletedCluster()
+    return !isOwned(settings, volume)
         && (Labels.hasTlsDefaults(volume) || !settings.tlsDefaults())
         && !volume.getMetadata().getLabels().containsKey(Labels.INSTANCE);
   }
