@@ -16,6 +16,7 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.operator.act.RecentWrites;
 import io.kvorum.operator.observe.ClusterState;
+import io.kvorum.operator.plan.Naming;
 import io.kvorum.operator.pods.Labels;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -112,13 +113,8 @@ final class Informers implements ClusterState, RecentWrites {
   }
 
   private <T extends HasMetadata> List<T> list(Class<T> type, String namespace, String cluster) {
-    return source(type)
-        .list(
-            namespace,
-            object ->
-                object.getMetadata().getLabels() != null
-                    && cluster.equals(object.getMetadata().getLabels().get(Labels.CLUSTER)))
-        .toList();
+    var naming = new Naming(cluster, namespace);
+    return source(type).list(namespace, object -> Labels.isFor(naming, object)).toList();
   }
 
   private <T extends HasMetadata> Optional<T> get(Class<T> type, String namespace, String name) {

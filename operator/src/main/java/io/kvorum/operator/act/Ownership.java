@@ -146,7 +146,8 @@ public final class Ownership {
         .withLabel(Labels.CLUSTER, settings.naming().cluster())
         .list()
         .getItems()
-        .stream();
+        .stream()
+        .filter(object -> Labels.isFor(settings.naming(), object));
   }
 
   /// Gives an object the labels and the owner that it has in a living cluster.

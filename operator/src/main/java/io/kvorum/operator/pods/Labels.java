@@ -1,6 +1,8 @@
 package io.kvorum.operator.pods;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.kvorum.operator.plan.Naming;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -43,6 +45,14 @@ public final class Labels {
   /// name.
   public static boolean areOf(Settings settings, @Nullable Map<String, String> labels) {
     return labels != null && settings.uid().equals(labels.get(CLUSTER_UID));
+  }
+
+  /// Whether an object is there for a cluster of this name. A claim is only under a member's name:
+  /// somebody's clone of it has the same labels.
+  public static boolean isFor(Naming naming, HasMetadata object) {
+    return naming.cluster().equals(object.getMetadata().getLabels().get(CLUSTER))
+        && (!(object instanceof PersistentVolumeClaim)
+            || naming.serial(object.getMetadata().getName()).isPresent());
   }
 
   /// The UID of the cluster that an object belongs to, or belonged to; empty if it says none.
