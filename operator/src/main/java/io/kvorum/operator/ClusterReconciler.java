@@ -6,8 +6,10 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
 import io.javaoperatorsdk.operator.api.reconciler.ControllerConfiguration;
+import io.javaoperatorsdk.operator.api.reconciler.ErrorStatusUpdateControl;
 import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
 import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
+import io.javaoperatorsdk.operator.api.reconciler.RetryInfo;
 import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
@@ -28,6 +30,7 @@ import io.kvorum.operator.plan.Planner;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.Settings;
+import io.kvorum.operator.status.Failure;
 import io.kvorum.operator.status.Report;
 import io.kvorum.operator.store.Stores;
 import io.kvorum.operator.tls.Bundles;
@@ -71,6 +74,9 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
 
   /// A member that hangs sends no event: this finds it.
   private static final Duration AT_REST = Duration.ofSeconds(5);
+
+  /// So many passes may fail in a row before the status tells: an API server has bad moments.
+  private static final int QUIET_FAILURES = 3;
 
   private final KubernetesClient client;
   private final Clock clock = Clock.systemUTC();
@@ -154,6 +160,21 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
     return UpdateControl.<StoreCluster>noUpdate()
         .rescheduleAfter(
             isStarting(sight.observed(), step) ? WHILE_STARTING : pause(step, outcome, saved));
+  }
+
+  /// A pass that fails again and again leaves no status that looks as if it were fresh.
+  @Override
+  public ErrorStatusUpdateControl<StoreCluster> updateErrorStatus(
+      StoreCluster cached, Context<StoreCluster> context, Exception cause) {
+    if (context.getRetryInfo().map(RetryInfo::getAttemptCount).orElse(0) >= QUIET_FAILURES) {
+      ResourceID id = ResourceID.fromResource(cached);
+      StoreCluster cluster = newest(id, cached);
+      StoreClusterStatus status = Failure.of(cluster, cause, clock.instant());
+      if (!status.equals(cluster.getStatus()) && save(id, cluster, status)) {
+        events.warn(cluster, status);
+      }
+    }
+    return ErrorStatusUpdateControl.defaultErrorProcessing();
   }
 
   /// What people and programs act on.

@@ -14,6 +14,10 @@ import io.fabric8.mockwebserver.http.MockResponse;
 import io.fabric8.mockwebserver.http.RecordedRequest;
 import io.javaoperatorsdk.operator.Operator;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterSpec;
+import io.kvorum.operator.plan.Naming;
+import io.kvorum.operator.pods.ClusterObjects;
+import io.kvorum.operator.pods.Settings;
 import io.kvorum.operator.store.Stores;
 import io.kvorum.testkit.Await;
 import java.io.ByteArrayInputStream;
@@ -25,8 +29,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -118,12 +124,36 @@ final class ClusterReconcilerTest {
   @MethodSource("mishaps")
   void cluster_isSeen_andTheRefusalIsTold(Mishap mishap) {
     mishaps.add(mishap);
+    awaitStalled("{}", "words of 422", _ -> {});
+    assertThat(mishaps).isEmpty();
+  }
+
+  @Test
+  void passThatFails_isTold() {
+    awaitStalled("{size: much}", "much", _ -> {});
+  }
+
+  @Test
+  void copyOfAVolume_isNoDataOfAnEarlierCluster() {
+    var earlier =
+        new Settings(
+            new Naming("demo", "default"),
+            "earlier",
+            Serialization.unmarshal("{}", StoreClusterSpec.class));
+    awaitStalled(
+        "{}",
+        "words of 422",
+        client -> client.resource(ClusterObjects.volume(earlier, "demo-1-backup", 1)).create());
+  }
+
+  private void awaitStalled(String storage, String words, Consumer<KubernetesClient> before) {
     server.init();
     try (var stores = new Stores();
         KubernetesClient client = server.createClient()) {
       client.getConfiguration().setRequestRetryBackoffLimit(0);
       client.getConfiguration().setOnlyHttpWatches(true);
       client.getConfiguration().setWatchReconnectInterval(200);
+      before.accept(client);
       Operator operator =
           Main.operator(client, stores, Options.parse(List.of("--leader-elect=false"), Map.of()));
       operator.start();
@@ -137,20 +167,19 @@ final class ClusterReconcilerTest {
                         apiVersion: kvorum.io/v1alpha1
                         kind: StoreCluster
                         metadata: {name: demo, namespace: default}
-                        spec: {version: "1"}
+                        spec: {version: "1", storage: %s}
                         """
+                            .formatted(storage)
                             .getBytes(StandardCharsets.UTF_8)));
         cluster.create();
 
         Await.until(
-            "Stalled has the API's words",
+            "Stalled says " + words,
             BOUND,
             () ->
                 Objects.requireNonNull(cluster.get().getStatus().conditions()).stream()
                     .anyMatch(each ->
-                        each.getType().equals("Stalled")
-                            && each.getMessage().contains("words of 422")));
-        assertThat(mishaps).isEmpty();
+                        each.getType().equals("Stalled") && each.getMessage().contains(words)));
       } finally {
         operator.stop();
       }

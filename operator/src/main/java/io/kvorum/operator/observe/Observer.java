@@ -249,7 +249,14 @@ public final class Observer {
     if (own || entry.clientUrls().isEmpty()) {
       return new Health.Silent("it published no client URL");
     }
-    URI url = URI.create(entry.clientUrls().getFirst());
+    try {
+      return healthAt(settings, latches, URI.create(entry.clientUrls().getFirst()));
+    } catch (IllegalArgumentException e) {
+      return new Health.Silent("its client URL cannot be dialled: " + e.getMessage());
+    }
+  }
+
+  private Health healthAt(Settings settings, Latches latches, URI url) {
     boolean https = "https".equals(url.getScheme());
     var endpoint =
         new Endpoint(
@@ -259,7 +266,7 @@ public final class Observer {
             https
                 ? new Secrets(client, settings).read(Plane.CLIENT.bundle(settings.naming()))
                 : null);
-    return health(latches, stores.statuses(Map.of(entry.id(), endpoint)).get(entry.id()));
+    return health(latches, stores.statuses(Map.of(endpoint.host(), endpoint)).get(endpoint.host()));
   }
 
   // ---- Kubernetes

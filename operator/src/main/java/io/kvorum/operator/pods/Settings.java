@@ -20,7 +20,6 @@ import io.kvorum.operator.plan.Desired;
 import io.kvorum.operator.plan.Naming;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Window;
-import java.math.BigDecimal;
 import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.LocalTime;
@@ -366,8 +365,11 @@ public final class Settings {
   }
 
   public static long bytes(String quantity) {
-    BigDecimal bytes = Quantity.getAmountInBytes(new Quantity(quantity));
-    return bytes.longValue();
+    try {
+      return Quantity.getAmountInBytes(new Quantity(quantity)).longValue();
+    } catch (IllegalArgumentException | ArithmeticException e) {
+      throw new IllegalArgumentException("not a quantity: " + quantity, e);
+    }
   }
 
   /// A duration such as `100ms`, `5m` or `1h`; validation let nothing else in.
