@@ -152,10 +152,12 @@ public final class Bundles {
         }
         throw new CertificateException(words);
       }
+      // A Pod that is being deleted never starts again, and on a lost node it never ends.
+      List<Pod> staying = pods.stream().filter(pod -> !pod.isMarkedForDeletion()).toList();
       String fault =
           fault(
               source,
-              pods.stream()
+              staying.stream()
                   .map(pod -> settings.naming().host(pod.getMetadata().getName()))
                   .sorted()
                   .toList());
@@ -165,7 +167,7 @@ public final class Bundles {
       Rotation next =
           bundle == null
               ? new Rotation(source, "")
-              : Rotation.next(bundle, source, new Handshakes(plane, pods));
+              : Rotation.next(bundle, source, new Handshakes(plane, staying));
       write(next.bundle());
       if (plane == Plane.CLIENT && spec.secretRef() == null && spec.issuerRef() == null) {
         keepApplication(next.bundle(), source);
