@@ -141,10 +141,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
     Decision decision = decide(id, settings, sight.observed());
     Step step = decision.step();
     StoreClusterStatus before = cluster.getStatus();
-    Outcome outcome = actor.perform(settings, sight, step);
-    if (outcome instanceof Outcome.Refused(String why)) {
-      refused.add(step, why, clock.instant());
-    }
+    Outcome outcome = refused.note(step, actor.perform(settings, sight, step), clock.instant());
     Report.Taken taken = taken(decision, outcome);
     StoreClusterStatus status =
         Report.of(settings, sight, taken, cluster.getMetadata().getGeneration(), before);
@@ -220,6 +217,8 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
         objections.add(new Decision.Objection(decision.step(), why));
         yield new Report.Taken(decision.step(), objections, "");
       }
+      case Outcome.Conflict(String why) ->
+          new Report.Taken(decision.step(), decision.objections(), why);
       case Outcome.NotMade(String why) ->
           new Report.Taken(decision.step(), decision.objections(), why);
       case Outcome.Made _, Outcome.Nothing _ ->
@@ -266,7 +265,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
     return switch (outcome) {
       case Outcome.Made _ -> AFTER_A_WRITE;
       case Outcome.Refused _ -> AFTER_A_WRITE;
-      case Outcome.NotMade _ -> AFTER_A_REFUSAL;
+      case Outcome.Conflict _, Outcome.NotMade _ -> AFTER_A_REFUSAL;
       case Outcome.Nothing _ ->
           step instanceof Step.SaveLatches
               ? AFTER_A_WRITE
@@ -280,6 +279,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
     String result =
         switch (outcome) {
           case Outcome.Refused(String why) -> "; Kubernetes refuses: " + why;
+          case Outcome.Conflict(String why) -> "; not made: " + why;
           case Outcome.NotMade(String why) -> "; not made: " + why;
           case Outcome.Made _, Outcome.Nothing _ -> "";
         };

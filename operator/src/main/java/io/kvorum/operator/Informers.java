@@ -35,7 +35,6 @@ final class Informers implements ClusterState, RecentWrites {
   List<EventSource<?, StoreCluster>> start(EventSourceContext<StoreCluster> context) {
     for (Class<? extends HasMetadata> type :
         List.of(
-            StoreMember.class,
             Pod.class,
             PersistentVolumeClaim.class,
             Service.class,
@@ -43,6 +42,7 @@ final class Informers implements ClusterState, RecentWrites {
             PodDisruptionBudget.class)) {
       sources.put(type, ofCluster(type, context));
     }
+    sources.put(StoreMember.class, allRecords(context));
     sources.put(Node.class, nodes(context));
     return List.copyOf(sources.values());
   }
@@ -66,6 +66,17 @@ final class Informers implements ClusterState, RecentWrites {
         : Set.of(new ResourceID(cluster, object.getMetadata().getNamespace()));
   }
 
+  /// Also those without labels: by the records everything else is found again that lost its own.
+  private static InformerEventSource<StoreMember, StoreCluster> allRecords(
+      EventSourceContext<StoreCluster> context) {
+    return new InformerEventSource<>(
+        InformerEventSourceConfiguration.from(StoreMember.class, StoreCluster.class)
+            .withNamespacesInheritedFromController()
+            .withSecondaryToPrimaryMapper(Informers::clusterOf)
+            .build(),
+        context);
+  }
+
   /// Nodes wake nobody: their heartbeats would. Each pass looks at them.
   private static InformerEventSource<Node, StoreCluster> nodes(
       EventSourceContext<StoreCluster> context) {
@@ -79,7 +90,9 @@ final class Informers implements ClusterState, RecentWrites {
 
   @Override
   public List<StoreMember> records(String namespace, String cluster) {
-    return list(StoreMember.class, namespace, cluster);
+    return source(StoreMember.class)
+        .list(namespace, record -> cluster.equals(record.getSpec().clusterName()))
+        .toList();
   }
 
   @Override

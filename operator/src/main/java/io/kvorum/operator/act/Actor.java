@@ -65,7 +65,7 @@ public final class Actor {
     } catch (KubernetesClientException e) {
       if (e.getCode() == HttpURLConnection.HTTP_CONFLICT
           || e.getCode() == HttpURLConnection.HTTP_NOT_FOUND) {
-        return new Outcome.NotMade(Refusal.message(e));
+        return new Outcome.Conflict(Refusal.message(e));
       }
       return new Outcome.Refused(Refusal.words(e).orElseThrow(() -> e));
     }
@@ -132,7 +132,7 @@ public final class Actor {
   private Outcome apply(Settings settings, HasMetadata object) {
     HasMetadata there = client.resource(object).get();
     if (there != null) {
-      if (!Labels.areOf(settings, there.getMetadata().getLabels())) {
+      if (!ClusterObjects.isOwn(settings, there)) {
         return notOurs(object);
       }
       object.getMetadata().setUid(there.getMetadata().getUid());
@@ -149,8 +149,8 @@ public final class Actor {
             .formatted(object.getKind(), object.getMetadata().getName()));
   }
 
-  /// An object of the name that is this cluster's was made by an earlier pass; one that is not is
-  /// in the way.
+  /// An object of the name that is this cluster's was made by an earlier pass, and may have lost
+  /// the labels by which it is seen; one that is not is in the way.
   private Outcome create(Settings settings, HasMetadata object) {
     try {
       return written(client.resource(object).create());
@@ -159,9 +159,13 @@ public final class Actor {
         throw e;
       }
       HasMetadata there = client.resource(object).get();
-      return there == null || Labels.areOf(settings, there.getMetadata().getLabels())
-          ? new Outcome.Made()
-          : notOurs(object);
+      if (there != null && !ClusterObjects.isOwn(settings, there)) {
+        return notOurs(object);
+      }
+      if (there != null && !Labels.areWhole(settings, there)) {
+        ownership.claim(settings, there);
+      }
+      throw e;
     }
   }
 

@@ -9,6 +9,9 @@ public sealed interface Outcome {
   /// Kubernetes judged it and does not take it, for this reason. It would say the same again.
   record Refused(String why) implements Outcome {}
 
+  /// Kubernetes says that the object is not as it was seen (404, 409). The next look should tell.
+  record Conflict(String why) implements Outcome {}
+
   /// The store refused, somebody was faster or nobody answered; the next look tells what is so.
   record NotMade(String why) implements Outcome {}
 

@@ -1,6 +1,5 @@
 package io.kvorum.operator.act;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
@@ -13,11 +12,13 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
+import io.kvorum.operator.observe.StatusText;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.Settings;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -50,8 +51,7 @@ public final class Ownership {
           .build();
 
   /// An operation of a JSON patch (RFC 6902).
-  @JsonInclude(JsonInclude.Include.NON_NULL)
-  private record Operation(String op, String path, @Nullable Object value) {}
+  private record Operation(String op, String path, Object value) {}
 
   private final KubernetesClient client;
   private final RecentWrites recent;
@@ -102,13 +102,39 @@ public final class Ownership {
         .get();
   }
 
-  /// Marks one of the volumes that are not as they would be written now.
+  /// Marks one of the records and volumes that are not as they would be written now.
   Outcome mark(Settings settings) {
-    volumes(settings)
-        .filter(volume -> !ClusterObjects.isMarked(settings, volume))
+    Stream.concat(
+            unlabelled(settings),
+            volumes(settings).filter(volume -> !ClusterObjects.isMarked(settings, volume)))
         .findFirst()
-        .ifPresent(volume -> claim(settings, volume));
+        .ifPresent(object -> claim(settings, object));
     return new Outcome.Made();
+  }
+
+  /// The records and volumes whose labels somebody took off. A record is known by its owner, a
+  /// volume by the UID in its record.
+  private Stream<HasMetadata> unlabelled(Settings settings) {
+    return client
+        .resources(StoreMember.class)
+        .inNamespace(settings.naming().namespace())
+        .list()
+        .getItems()
+        .stream()
+        .filter(record -> ClusterObjects.isOwn(settings, record))
+        .flatMap(record -> Stream.<HasMetadata>concat(Stream.of(record), volumeOf(record)))
+        .filter(object -> !Labels.areWhole(settings, object));
+  }
+
+  private Stream<PersistentVolumeClaim> volumeOf(StoreMember record) {
+    return Stream.ofNullable(
+            client
+                .persistentVolumeClaims()
+                .inNamespace(record.getMetadata().getNamespace())
+                .withName(record.getMetadata().getName())
+                .get())
+        .filter(
+            claim -> claim.getMetadata().getUid().equals(StatusText.record(record).volumeUid()));
   }
 
   private Stream<PersistentVolumeClaim> volumes(Settings settings) {
@@ -151,7 +177,7 @@ public final class Ownership {
   }
 
   /// Gives an object the labels and the owner that it has in a living cluster.
-  private void claim(Settings settings, HasMetadata object) {
+  void claim(Settings settings, HasMetadata object) {
     claim(settings, object, !(object instanceof PersistentVolumeClaim));
   }
 
@@ -161,21 +187,21 @@ public final class Ownership {
     if (owned) {
       owners.add(ClusterObjects.owner(settings));
     }
-    var operations = new ArrayList<Operation>();
-    operations.add(new Operation("add", label(Labels.CLUSTER_UID), settings.uid()));
-    operations.add(new Operation("add", "/metadata/ownerReferences", owners));
-    if (object instanceof PersistentVolumeClaim
-        && object.getMetadata().getLabels().containsKey(Labels.INSTANCE)) {
-      operations.add(new Operation("remove", label(Labels.INSTANCE), null));
+    var labels = new TreeMap<>(object.getMetadata().getLabels());
+    labels.put(Labels.CLUSTER, settings.naming().cluster());
+    labels.put(Labels.CLUSTER_UID, settings.uid());
+    if (object instanceof PersistentVolumeClaim) {
+      labels.remove(Labels.INSTANCE);
+      if (settings.tlsDefaults()) {
+        labels.put(Labels.TLS_DEFAULTS, "true");
+      }
     }
-    if (object instanceof PersistentVolumeClaim && settings.tlsDefaults()) {
-      operations.add(new Operation("add", label(Labels.TLS_DEFAULTS), "true"));
-    }
-    recent.wrote(patch(object, operations));
-  }
-
-  private static String label(String key) {
-    return "/metadata/labels/" + key.replace("/", "~1");
+    recent.wrote(
+        patch(
+            object,
+            List.of(
+                new Operation("add", "/metadata/labels", labels),
+                new Operation("add", "/metadata/ownerReferences", owners))));
   }
 
   Outcome letDeletionWait(Settings settings, boolean waits) {

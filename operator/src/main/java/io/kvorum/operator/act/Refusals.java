@@ -3,6 +3,7 @@ package io.kvorum.operator.act;
 import io.kvorum.operator.plan.Step;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -14,9 +15,30 @@ public final class Refusals {
   /// A quota may be raised and a policy changed without a sign to the operator.
   private static final Duration TRIED_AGAIN_AFTER = Duration.ofSeconds(30);
 
+  /// A cache that is behind catches up in fewer tries. More would keep other repairs waiting.
+  private static final int MOST_CONFLICTS = 5;
+
   private record Refusal(String why, Instant at) {}
 
   private final Map<Step, Refusal> steps = new LinkedHashMap<>();
+
+  /// How often each step ended in a conflict since it was last made, or nothing was left to do.
+  private final Map<Step, Integer> conflicts = new HashMap<>();
+
+  /// Remembers what became of a step, and returns it. One conflict too many counts as a refusal.
+  public Outcome note(Step step, Outcome outcome, Instant now) {
+    if (outcome instanceof Outcome.Conflict(String why)) {
+      return conflicts.merge(step, 1, Integer::sum) < MOST_CONFLICTS
+          ? outcome
+          : note(step, new Outcome.Refused(why), now);
+    }
+    if (outcome instanceof Outcome.Refused(String why)) {
+      add(step, why, now);
+    } else {
+      conflicts.keySet().removeIf(each -> each.equals(step) || step instanceof Step.Done);
+    }
+    return outcome;
+  }
 
   public void add(Step step, String why, Instant now) {
     steps.put(step, new Refusal(why, now));

@@ -108,7 +108,7 @@ public final class Observer {
         new Observed(
             now,
             latches,
-            supports(cluster, settings, volumes.values()),
+            supports(cluster, settings, areMarked(settings, records, members, volumes)),
             members,
             listed(settings, latches, list, members),
             Optional.ofNullable(cluster.getStatus())
@@ -138,7 +138,7 @@ public final class Observer {
   private Map<String, StoreMember> records(Settings settings) {
     var records = new LinkedHashMap<String, StoreMember>();
     caches.records(settings.naming().namespace(), settings.naming().cluster()).stream()
-        .filter(r -> Labels.areOf(settings, r.getMetadata().getLabels()))
+        .filter(r -> ClusterObjects.isOwn(settings, r))
         .filter(r -> r.getMetadata().getDeletionTimestamp() == null)
         .sorted(Comparator.comparingInt(Observer::serial))
         .forEach(r -> records.put(r.getMetadata().getName(), r));
@@ -343,8 +343,7 @@ public final class Observer {
             || claim.getSpec().getVolumeName() != null);
   }
 
-  private Observed.Supports supports(
-      StoreCluster cluster, Settings settings, Collection<PersistentVolumeClaim> volumes) {
+  private Observed.Supports supports(StoreCluster cluster, Settings settings, boolean marked) {
     Naming naming = settings.naming();
     String namespace = naming.namespace();
     return new Observed.Supports(
@@ -366,9 +365,25 @@ public final class Observer {
             .map(Observer::bootstrapState)
             .orElse(BootstrapState.ABSENT),
         cluster.hasFinalizer(Labels.FINALIZER),
-        volumes.stream()
-            .filter(volume -> Labels.areOf(settings, volume.getMetadata().getLabels()))
-            .allMatch(volume -> ClusterObjects.isMarked(settings, volume)));
+        marked);
+  }
+
+  /// Whether records and volumes have their labels. The cache lacks a member's volume that has not.
+  private static boolean areMarked(
+      Settings settings,
+      Map<String, StoreMember> records,
+      List<Member> members,
+      Map<String, PersistentVolumeClaim> volumes) {
+    List<PersistentVolumeClaim> own =
+        volumes.values().stream().filter(volume -> Labels.areWhole(settings, volume)).toList();
+    List<String> uids = own.stream().map(volume -> volume.getMetadata().getUid()).toList();
+    return records.values().stream().allMatch(record -> Labels.areWhole(settings, record))
+        && own.stream().allMatch(volume -> ClusterObjects.isMarked(settings, volume))
+        && members.stream()
+            .noneMatch(member ->
+                member.volume() instanceof Reading.Known<VolumeState>(VolumeState.Present volume)
+                    && volume.uid().equals(member.record().volumeUid())
+                    && !uids.contains(volume.uid()));
   }
 
   private OptionalInt minAvailable(Settings settings, PodDisruptionBudget budget) {
@@ -424,7 +439,7 @@ public final class Observer {
     return new Observed.Earlier(
         Stream.of(caches.pods(namespace, cluster), records, volumes)
             .flatMap(Collection::stream)
-            .filter(object -> !Labels.areOf(settings, object.getMetadata().getLabels()))
+            .filter(object -> !ClusterObjects.isOwn(settings, object))
             .filter(object -> !ClusterObjects.isOrphan(settings, object))
             .map(object -> object.getKind() + " " + object.getMetadata().getName())
             .sorted()

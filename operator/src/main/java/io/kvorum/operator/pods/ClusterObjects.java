@@ -171,9 +171,15 @@ public final class ClusterObjects {
         .anyMatch(owner -> settings.uid().equals(owner.getUid()));
   }
 
+  /// Whether the object is this cluster's, though somebody may have taken its labels off.
+  public static boolean isOwn(Settings settings, HasMetadata object) {
+    return Labels.areOf(settings, object.getMetadata().getLabels()) || isOwned(settings, object);
+  }
+
   /// Whether a volume is as it would be written now: with its labels, and not owned.
   public static boolean isMarked(Settings settings, PersistentVolumeClaim volume) {
     return !isOwned(settings, volume)
+        && Labels.areWhole(settings, volume)
         && (Labels.hasTlsDefaults(volume) || !settings.tlsDefaults())
         && !volume.getMetadata().getLabels().containsKey(Labels.INSTANCE);
   }

@@ -47,6 +47,11 @@ public final class Labels {
     return labels != null && settings.uid().equals(labels.get(CLUSTER_UID));
   }
 
+  /// Whether it has both labels by which the cluster finds it.
+  public static boolean areWhole(Settings settings, HasMetadata object) {
+    return areOf(settings, object.getMetadata().getLabels()) && isFor(settings.naming(), object);
+  }
+
   /// Whether an object is there for a cluster of this name. A claim is only under a member's name:
   /// somebody's clone of it has the same labels.
   public static boolean isFor(Naming naming, HasMetadata object) {

@@ -62,6 +62,7 @@ public final class Secrets {
   static void requireOwn(Settings settings, @Nullable HasMetadata there)
       throws CertificateException {
     if (there != null
+        && !ClusterObjects.isOwn(settings, there)
         && (!settings.naming().cluster().equals(there.getMetadata().getLabels().get(Labels.CLUSTER))
             || Labels.clusterOf(there).isEmpty())) {
       throw new CertificateException(
@@ -74,7 +75,7 @@ public final class Secrets {
   Certificates write(Certificates wanted) throws CertificateException {
     Optional<Secret> there = get(wanted.secret());
     Optional<ObjectMeta> current =
-        there.map(Secret::getMetadata).filter(each -> Labels.areOf(settings, each.getLabels()));
+        there.filter(each -> Labels.areWhole(settings, each)).map(Secret::getMetadata);
     if (readOwn(wanted.secret()).equals(wanted) && current.isPresent()) {
       return wanted;
     }

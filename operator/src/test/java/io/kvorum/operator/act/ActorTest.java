@@ -210,7 +210,7 @@ final class ActorTest {
   }
 
   @Test
-  void objectThatIsThereAlready_isMadeOrSomebodyElses() {
+  void objectThatIsThereAlready_isAConflictOrSomebodyElses() {
     server.expect().post().withPath(CORE + "pods").andReturn(409, failure(409, "there")).always();
     server
         .expect()
@@ -218,7 +218,7 @@ final class ActorTest {
         .withPath(CORE + "pods/demo-1")
         .andReturn(200, ClusterObjects.pod(SETTINGS, CREATE_POD))
         .once();
-    assertThat(perform(CREATE_POD)).isEqualTo(new Outcome.Made());
+    assertThat(perform(CREATE_POD)).isEqualTo(new Outcome.Conflict("there"));
     server
         .expect()
         .get()
@@ -227,6 +227,19 @@ final class ActorTest {
         .once();
     assertThat(perform(CREATE_POD))
         .isEqualTo(new Outcome.Refused("Pod demo-1 exists and is not this cluster's"));
+  }
+
+  @Test
+  void ownPodWithoutLabels_getsThemBack() throws InterruptedException {
+    HasMetadata there = ClusterObjects.pod(SETTINGS, CREATE_POD);
+    there.getMetadata().setLabels(Map.of());
+    server.expect().post().withPath(CORE + "pods").andReturn(409, failure(409, "there")).always();
+    server.expect().get().withPath(CORE + "pods/demo-1").andReturn(200, there).always();
+
+    perform(CREATE_POD);
+
+    assertThat(server.getLastRequest().getBody().readUtf8())
+        .contains("{\"kvorum.io/cluster\":\"demo\",\"kvorum.io/cluster-uid\":\"" + UID);
   }
 
   @Test

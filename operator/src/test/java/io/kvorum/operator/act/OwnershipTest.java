@@ -8,11 +8,14 @@ import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.operator.plan.Scheme;
+import io.kvorum.crds.StoreMember;
+import io.kvorum.crds.StoreMemberStatus;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.Settings;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /// The policy in force when a cluster is deleted decides on its volumes.
@@ -58,45 +61,98 @@ final class OwnershipTest {
         .getFinalizers();
   }
 
+  /// As operators did that let a living cluster own its volumes.
+  private void own(Settings settings) {
+    for (PersistentVolumeClaim claim : claims()) {
+      claim.getMetadata().setOwnerReferences(List.of(ClusterObjects.owner(settings)));
+      client.resource(claim).update();
+    }
+  }
+
+  private List<String> owned() {
+    return claims().stream()
+        .filter(claim -> !claim.getMetadata().getOwnerReferences().isEmpty())
+        .map(claim -> claim.getMetadata().getName())
+        .toList();
+  }
+
+  private StoreMember record() {
+    return ClusterObjects.record(
+        cluster("Delete"), new Step.CreateRecord("demo-1", 1, true, "http://a", ""));
+  }
+
+  @Test
+  void livingCluster_ownsNoVolume() {
+    Settings settings = cluster("Delete");
+    create(settings);
+    assertThat(owned()).isEmpty();
+
+    own(settings);
+    var ownership = new Ownership(client, _ -> {});
+    ownership.mark(settings);
+    assertThat(owned()).hasSize(1);
+    ownership.mark(settings);
+    assertThat(owned()).isEmpty();
+  }
+
   @Test
   void volumesStay_whenThePolicyWasChangedToRetainAMomentBefore() {
     create(cluster("Delete"));
-    assertThat(claims()).allMatch(claim -> !claim.getMetadata().getOwnerReferences().isEmpty());
+    own(cluster("Delete"));
     new Ownership(client, _ -> {}).letGo(cluster("Retain"));
-    assertThat(claims()).allMatch(claim -> claim.getMetadata().getOwnerReferences().isEmpty());
+    assertThat(owned()).isEmpty();
     assertThat(finalizers()).containsExactly("other/one");
   }
 
   @Test
   void volumesGo_whenThePolicyWasChangedToDeleteAMomentBefore() {
     create(cluster("Retain"));
-    client
-        .resource(
-            ClusterObjects.record(
-                cluster("Retain"), new Step.CreateRecord("demo-1", 1, true, "http://a", "")))
-        .create();
+    client.resource(record()).create();
     new Ownership(client, _ -> {}).letGo(cluster("Delete"));
-    assertThat(claims()).allMatch(claim -> !claim.getMetadata().getOwnerReferences().isEmpty());
+    assertThat(owned()).hasSize(2);
     assertThat(finalizers()).containsExactly("other/one");
+  }
+
+  @Test
+  void volumesGo_whenEverythingElseWasCollectedAlready_butNoCopyOfThem() {
+    create(cluster("Retain"));
+    client.resource(ClusterObjects.volume(cluster("Retain"), "demo-1-backup", 1)).create();
+    new Ownership(client, _ -> {}).letGo(cluster("Delete"));
+    assertThat(owned()).containsExactlyInAnyOrder("demo-1", "demo-2");
   }
 
   @Test
   void volumesGetNoOwner_whenTheyWereOrphaned() {
-    create(cluster("Retain"));
+    create(cluster("Delete"));
+    StoreMember orphan = record();
+    orphan.getMetadata().setOwnerReferences(List.of());
+    client.resource(orphan).create();
     new Ownership(client, _ -> {}).letGo(cluster("Delete"));
-    assertThat(claims()).allMatch(claim -> claim.getMetadata().getOwnerReferences().isEmpty());
+    assertThat(owned()).isEmpty();
     assertThat(finalizers()).containsExactly("other/one");
   }
 
   @Test
-  void mark_bringsOneVolumeAfterTheOtherToThePolicy() {
-    create(cluster("Retain"));
-    Settings changed = cluster("Delete");
+  void recordAndItsVolume_getTheirLabelsBack() {
+    Settings settings = cluster("Retain");
+    PersistentVolumeClaim claim = ClusterObjects.volume(settings, "demo-1", 1);
+    claim.getMetadata().setLabels(Map.of());
+    String uid = client.resource(claim).create().getMetadata().getUid();
+    StoreMember record = record();
+    record.getMetadata().setLabels(Map.of());
+    record = client.resource(record).create();
+    record.setStatus(new StoreMemberStatus("Voter", "id", "http://a", uid, null, null, null));
+    client.resource(record).updateStatus();
+
     var ownership = new Ownership(client, _ -> {});
-    ownership.mark(changed);
-    assertThat(claims()).filteredOn(claim -> ClusterObjects.isMarked(changed, claim)).hasSize(1);
-    ownership.mark(changed);
-    assertThat(claims()).allMatch(claim -> ClusterObjects.isMarked(changed, claim));
+    ownership.mark(settings);
+    ownership.mark(settings);
+
+    assertThat(List.of(client.resource(record).get(), claims().getFirst()))
+        .allSatisfy(object ->
+            assertThat(object.getMetadata().getLabels())
+                .containsEntry(Labels.CLUSTER, "demo")
+                .containsEntry(Labels.CLUSTER_UID, "u1"));
   }
 
   @Test

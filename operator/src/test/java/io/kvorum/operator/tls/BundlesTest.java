@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodStatusBuilder;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
@@ -14,6 +15,7 @@ import io.kvorum.node.trust.Trust;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
+import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.pods.Settings;
 import io.kvorum.operator.store.Endpoint.Certificates;
@@ -28,6 +30,7 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -111,6 +114,34 @@ final class BundlesTest {
     }
     assertThat(read("demo-client-app").chain("ca.crt"))
         .doesNotContainAnyElementsOf(first.chain("ca.crt"));
+  }
+
+  @Test
+  void newAuthority_waitsForNoPodThatIsBeingDeleted() {
+    keep("null", 0);
+    client.secrets().inNamespace("default").withName("demo-peer-ca").delete();
+    Pod lost = pod();
+    lost.setStatus(new PodStatusBuilder().withPodIP("127.255.255.254").build());
+    Supplier<String> waiting =
+        () -> new Bundles(client).keep(settings("null"), List.of(lost), now).waiting();
+    waiting.get();
+    assertThat(waiting.get()).contains("demo-1");
+
+    lost.getMetadata().setDeletionTimestamp(now.toString());
+
+    assertThat(waiting.get()).doesNotContain("demo-1");
+  }
+
+  @Test
+  void secret_getsItsLabelsBack() {
+    keep("null", 0);
+    var bundle = client.secrets().inNamespace("default").withName(BUNDLE);
+    Map<String, String> labels = bundle.get().getMetadata().getLabels();
+    bundle.edit(
+        secret -> secret.edit().editMetadata().removeFromLabels(Labels.CLUSTER).and().build());
+
+    assertThat(keep("null", 0).fault()).isEmpty();
+    assertThat(bundle.get().getMetadata().getLabels()).isEqualTo(labels);
   }
 
   @Test
