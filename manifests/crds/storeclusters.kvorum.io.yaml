@@ -961,6 +961,11 @@ spec:
             type: object
           status:
             properties:
+              acceptedPod:
+                description: What the spec said of Pods when Kubernetes last took
+                  one, as JSON. A lost Pod is made of it while the wanted one would
+                  fail.
+                type: string
               alarms:
                 description: Alarms raised by members.
                 items:

@@ -10,7 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// What the operator sees, and the few facts it must not forget (`bootstrapped`, `clusterID`,
-/// `lastSerial`, `operation`, `lastOperationID`, `lastReplacement`).
+/// `lastSerial`, `operation`, `lastOperationID`, `lastReplacement`, `acceptedPod`).
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record StoreClusterStatus(
@@ -59,10 +59,13 @@ public record StoreClusterStatus(
         @Nullable Integer mayFail,
     @JsonPropertyDescription(
             "Whether the defaults of spec.tls hold. False for a cluster that is older than they are, until its spec is edited.")
-        @Nullable Boolean tlsDefaults) {
+        @Nullable Boolean tlsDefaults,
+    @JsonPropertyDescription(
+            "What the spec said of Pods when Kubernetes last took one, as JSON. A lost Pod is made of it while the wanted one would fail.")
+        @Nullable String acceptedPod) {
 
   public static final StoreClusterStatus EMPTY =
       new StoreClusterStatus(
           null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
-          null, null, null, null, null, null, null);
+          null, null, null, null, null, null, null, null);
 }

@@ -44,6 +44,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -141,7 +142,11 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
     Decision decision = decide(id, settings, sight.observed());
     Step step = decision.step();
     StoreClusterStatus before = cluster.getStatus();
-    Outcome outcome = refused.note(step, actor.perform(settings, sight, step), clock.instant());
+    Outcome outcome =
+        refused.note(
+            step,
+            actor.perform(settingsFor(step, settings, sight, before), sight, step),
+            clock.instant());
     Report.Taken taken = taken(decision, outcome);
     StoreClusterStatus status =
         Report.of(settings, sight, taken, cluster.getMetadata().getGeneration(), before);
@@ -174,6 +179,14 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
     return ErrorStatusUpdateControl.defaultErrorProcessing();
   }
 
+  /// While the wanted Pod would fail, one that is needed is made as the last that was accepted.
+  private static Settings settingsFor(
+      Step step, Settings wanted, Sight sight, @Nullable StoreClusterStatus status) {
+    String accepted = status == null ? null : status.acceptedPod();
+    boolean fails = step instanceof Step.CreatePod && !sight.observed().refused().pod().isEmpty();
+    return fails && accepted != null ? wanted.ofPodText(accepted) : wanted;
+  }
+
   /// What people and programs act on.
   private static List<?> gist(StoreClusterStatus status) {
     return Arrays.asList(
@@ -183,6 +196,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
         status.readyReplicas(),
         status.votingMembers(),
         status.tlsDefaults(),
+        status.acceptedPod(),
         Objects.requireNonNullElse(status.conditions(), List.<Condition>of()).stream()
             .map(each -> each.getStatus() + each.getReason())
             .toList());

@@ -18,6 +18,7 @@ import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Labels;
+import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.pods.Refusal;
 import io.kvorum.operator.pods.Settings;
 import io.kvorum.operator.store.Endpoint;
@@ -97,7 +98,7 @@ public final class Actor {
       case Step.GrowVolume(var name, var bytes, var _) -> grow(namespace, name, bytes);
       case Step.DeleteVolume(var name, var uid, var _) ->
           delete(client.persistentVolumeClaims().inNamespace(namespace).withName(name), name, uid);
-      case Step.CreatePod pod -> create(settings, ClusterObjects.pod(settings, pod));
+      case Step.CreatePod pod -> createPod(settings, pod);
       case Step.DeletePod delete -> delete(namespace, delete);
       case Step.LabelPod label -> label(namespace, label);
       case Step.AddLearner add -> announce(settings, sight, add);
@@ -147,6 +148,13 @@ public final class Actor {
     return new Outcome.Refused(
         "%s %s exists and is not this cluster's"
             .formatted(object.getKind(), object.getMetadata().getName()));
+  }
+
+  private Outcome createPod(Settings settings, Step.CreatePod step) {
+    String fault = PodTemplate.fault(settings);
+    return fault.isEmpty()
+        ? create(settings, ClusterObjects.pod(settings, step))
+        : new Outcome.Refused(fault);
   }
 
   /// An object of the name that is this cluster's was made by an earlier pass, and may have lost

@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /// `spec.podTemplate.spec`, merged over the operator's Pod as Kubernetes merges a strategic patch.
 ///
-/// @param spec the result; the operator's own if there is a fault
+/// @param spec the result; null if there is a fault
 /// @param fault why the patch can't be used; empty if it can
-record PodPatch(PodSpec spec, String fault) {
+record PodPatch(@Nullable PodSpec spec, String fault) {
 
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final String DIRECTIVE = "$patch";
@@ -65,7 +65,7 @@ record PodPatch(PodSpec spec, String fault) {
     changed.removeIf(field -> Objects.equals(was.get(field), is.get(field)));
     if (!changed.isEmpty()) {
       return new PodPatch(
-          own,
+          null,
           "spec.podTemplate.spec changes what belongs to the operator: "
               + String.join(", ", changed));
     }
@@ -74,7 +74,7 @@ record PodPatch(PodSpec spec, String fault) {
     } catch (JsonProcessingException e) {
       String where = e instanceof JsonMappingException wrong ? path(wrong) : "";
       return new PodPatch(
-          own,
+          null,
           "spec.podTemplate.spec%s has the wrong type; see kubectl explain pod.spec%1$s"
               .formatted(where));
     }

@@ -23,7 +23,6 @@ import io.fabric8.kubernetes.api.model.VolumeBuilder;
 import io.fabric8.kubernetes.api.model.VolumeMount;
 import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
 import io.kvorum.crds.PodTemplateSpec;
-import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.crds.TlsPlaneSpec;
 import io.kvorum.crds.TlsSpec;
 import io.kvorum.operator.plan.Naming;
@@ -95,8 +94,7 @@ public final class PodTemplate {
     return pod;
   }
 
-  /// Why `spec.podTemplate.spec` can't be used; empty if it can. A Pod that is needed meanwhile is
-  /// made without it.
+  /// Why `spec.podTemplate.spec` can't be used; empty if it can. No Pod is made of such settings.
   public static String fault(Settings settings) {
     JsonNode patch = settings.podTemplate().spec();
     return patch == null
@@ -143,23 +141,7 @@ public final class PodTemplate {
 
   /// What identifies the part of the spec that shapes Pods.
   private static String wish(Settings settings, Scheme peerScheme, @Nullable TlsSpec tls) {
-    StoreClusterSpec spec = settings.spec();
-    return Content.hash(
-        List.of(
-            peerScheme,
-            new StoreClusterSpec(
-                null,
-                spec.version(),
-                null,
-                spec.image(),
-                null,
-                spec.resources(),
-                spec.config(),
-                spec.podTemplate(),
-                tls,
-                null,
-                null,
-                null)));
+    return Content.hash(List.of(peerScheme, settings.specOfPods(tls)));
   }
 
   /// What identifies the Pod of any member of the cluster, apart from who it is and whom it knows.

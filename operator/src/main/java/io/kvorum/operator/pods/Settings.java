@@ -2,6 +2,7 @@ package io.kvorum.operator.pods;
 
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.AutoCompactionSpec;
 import io.kvorum.crds.ConfigSpec;
 import io.kvorum.crds.FailurePolicySpec;
@@ -45,6 +46,9 @@ public final class Settings {
   private static final Duration DEFAULT_BETWEEN_REPLACEMENTS = Duration.ofMinutes(10);
 
   private static final TlsPlaneSpec BY_OPERATOR = new TlsPlaneSpec("Operator", null, null, null);
+  private static final TlsPlaneSpec PLAINTEXT = new TlsPlaneSpec("None", null, null, null);
+
+  private record OfPod(StoreClusterSpec spec, String trust) {}
 
   private final Naming naming;
   private final String uid;
@@ -122,13 +126,46 @@ public final class Settings {
 
   /// The same, with what identifies the authorities that members are given now.
   public Settings trusting(String authorities) {
-    return new Settings(naming, uid, spec, tlsDefaults, authorities);
+    return new Settings(
+        naming, uid, spec, tlsDefaults, authorities.isEmpty() ? "" : Content.hash(authorities));
+  }
+
+  /// What of these settings shapes a Pod, as a text for the status.
+  public String podText() {
+    var tls =
+        new TlsSpec(
+            Objects.requireNonNullElse(tls(Plane.PEER), PLAINTEXT),
+            Objects.requireNonNullElse(tls(Plane.CLIENT), PLAINTEXT));
+    return Serialization.asJson(new OfPod(specOfPods(tls), trustAtStart()));
+  }
+
+  /// The settings that Pods were made with when `podText` said this.
+  public Settings ofPodText(String text) {
+    OfPod pod = Serialization.unmarshal(text, OfPod.class);
+    return new Settings(naming, uid, pod.spec(), tlsDefaults, pod.trust());
+  }
+
+  /// The part of the spec that shapes Pods, with this in place of `spec.tls`.
+  StoreClusterSpec specOfPods(@Nullable TlsSpec tls) {
+    return new StoreClusterSpec(
+        null,
+        spec.version(),
+        null,
+        spec.image(),
+        null,
+        spec.resources(),
+        spec.config(),
+        spec.podTemplate(),
+        tls,
+        null,
+        null,
+        null);
   }
 
   /// Upstream etcd reads its authorities at its start only, so they are a part of its Pod. Empty
   /// for other images, and while they are unknown.
   String trustAtStart() {
-    return upstreamEtcd() && !trust.isEmpty() ? Content.hash(trust) : "";
+    return upstreamEtcd() ? trust : "";
   }
 
   /// False for a cluster from before encryption was the default, until its spec is edited.

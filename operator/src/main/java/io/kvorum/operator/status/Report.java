@@ -143,7 +143,18 @@ public final class Report {
         conditions(generation),
         verdict(),
         quorumWell() ? Integer.valueOf(wellVoters - (voters() / 2 + 1)) : null,
-        settings.tlsDefaults());
+        settings.tlsDefaults(),
+        acceptedPod());
+  }
+
+  /// The wanted Pod counts as accepted once there is one, and nothing stands against the next.
+  private @Nullable String acceptedPod() {
+    long pods =
+        observed.members().stream().filter(m -> m.pod() instanceof PodState.Present).count();
+    if (observed.refused().pod().isEmpty() && pods > behind().size()) {
+      return settings.podText();
+    }
+    return previous == null ? null : previous.acceptedPod();
   }
 
   /// The one word that somebody needs who looks at many clusters.

@@ -116,6 +116,22 @@ final class PodTemplateTest {
     }
   }
 
+  @Test
+  void podOfTheAcceptedText_isTheOneOfItsSpec_whateverIsWantedByNow() {
+    String spec =
+        """
+        {version: "3.5.1", image: {repository: etcd}, resources: {requests: {cpu: 1, memory: 1Gi}},
+         config: {snapshotCount: 5}, podTemplate: {spec: {enableServiceLinks: null, priority: 1}}}\
+        """;
+    for (String status : List.of("null", "{clusterID: c1, observedGeneration: 1}")) {
+      Settings accepted = cluster(1, spec, status).trusting("authorities");
+      Settings wanted = cluster(2, "{version: '2', tls: {}}", "null");
+
+      assertThat(podOfAnEarlierOperator(wanted.ofPodText(accepted.podText())))
+          .isEqualTo(podOfAnEarlierOperator(accepted));
+    }
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -131,11 +147,11 @@ final class PodTemplateTest {
           {$patch: replace}                                                          | hostname
           {tolerations: all}                                                         | spec.tolerations
           """)
-  void patchOfWhatIsOurs_isNamed_andLeftOut(String patch, String words) {
+  void patchOfWhatIsOurs_isNamed_andMakesPodsOutdated(String patch, String words) {
     Settings settings = cluster(1, "{podTemplate: {spec: %s}}".formatted(patch), "null");
 
     assertThat(PodTemplate.fault(settings)).contains(words);
-    assertThat(podOfAnEarlierOperator(settings).getSpec())
-        .isEqualTo(podOfAnEarlierOperator(cluster(1, "{}", "null")).getSpec());
+    assertThat(settings.desired().templates())
+        .isNotEqualTo(cluster(1, "{}", "null").desired().templates());
   }
 }

@@ -11,6 +11,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -179,6 +180,71 @@ final class MistakesTest {
     awaitReady("edited");
     assertThat(kubernetes.pod("edited-1").at("/metadata/uid").asText()).isEqualTo(uid);
     assertHoldsItsData("edited", 1);
+  }
+
+  @Test
+  void podThatIsLost_whileTheWantedOneCannotRun_isMadeAsBefore() {
+    form("lost", 1, "");
+    Map.of(
+            "{\"podTemplate\":{\"metadata\":{\"labels\":{\"team\":\"not valid!\"}}}}",
+            "a valid label must be",
+            "{\"tls\":{\"client\":{\"source\":\"Secret\",\"secretRef\":{\"name\":\"none\"}}}}",
+            "Secret none does not exist")
+        .forEach((edit, words) -> {
+          kubernetes.patch("lost", edit);
+          awaitCondition("lost", "Stalled", words);
+          kubernetes.kubectl("delete", "pod", "lost-1");
+          LocalKubernetes.await(
+              "the Pod is made anew", BOUND, () -> kubernetes.endpoints("lost").size() == 1);
+          awaitCondition("lost", "Available", "");
+          awaitCondition("lost", "Stalled", words);
+          assertThat(kubernetes.storeCluster("lost").toString()).contains("OlderTemplate");
+          String uid = kubernetes.pod("lost-1").at("/metadata/uid").asText();
+
+          kubernetes.patch("lost", "{\"podTemplate\":null,\"tls\":null}");
+
+          awaitReady("lost");
+          assertThat(kubernetes.pod("lost-1").at("/metadata/uid").asText()).isEqualTo(uid);
+        });
+    assertHoldsItsData("lost", 1);
+  }
+
+  @Test
+  void labelsThatAreTakenOff_comeBack() {
+    form("bare", 1, "");
+    String uid = kubernetes.pod("bare-1").at("/metadata/uid").asText();
+    String kinds = "storemembers,pods,pvc,svc,cm,pdb";
+    String ours = "kvorum.io/cluster=bare,kvorum.io/cluster-uid";
+    String all = kubernetes.kubectl("get", kinds, "-l", ours, "-o", "name");
+
+    kubernetes.kubectl(
+        "label",
+        kinds,
+        "-l",
+        ours,
+        "kvorum.io/cluster-",
+        "kvorum.io/cluster-uid-",
+        "kvorum.io/role-");
+
+    LocalKubernetes.await(
+        "every object has its labels",
+        BOUND,
+        () -> kubernetes.kubectl("get", kinds, "-l", ours, "-o", "name").equals(all));
+    assertHoldsItsData("bare", 1);
+    assertThat(kubernetes.pod("bare-1").at("/metadata/uid").asText()).isEqualTo(uid);
+  }
+
+  @Test
+  void volumes_outliveAForegroundDeletion_asThePolicySaysByThen() {
+    form("argo", 1, ", retention: {onClusterDelete: Delete}");
+    kubernetes.patch(
+        "argo", "{\"paused\":true,\"storage\":{\"retention\":{\"onClusterDelete\":\"Retain\"}}}");
+    kubernetes.kubectl("delete", "kvc", "argo", "--cascade=foreground");
+    apply("argo", 1, ", existingVolumes: Adopt, retention: {onClusterDelete: Delete}");
+    assertHoldsItsData("argo", 1);
+
+    kubernetes.kubectl("delete", "kvc", "argo", "--cascade=foreground");
+    LocalKubernetes.await("its volume is gone", BOUND, () -> claims("argo").isEmpty());
   }
 
   @Test
