@@ -28,6 +28,7 @@ import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.Plane;
 import io.kvorum.operator.pods.PodTemplate;
+import io.kvorum.operator.pods.Refusal;
 import io.kvorum.operator.pods.Settings;
 import io.kvorum.operator.store.Endpoint;
 import io.kvorum.operator.store.ListedMember;
@@ -85,8 +86,9 @@ public final class Observer {
     Latches latches = StatusText.latches(cluster.getStatus());
     Map<String, StoreMember> records = records(settings);
     Map<String, Pod> pods = pods(settings);
-    Map<String, Endpoint> endpoints = endpoints(settings, pods);
-    Map<String, StatusOutcome> statuses = stores.statuses(endpoints);
+    var statuses = new TreeMap<String, StatusOutcome>();
+    Map<String, Endpoint> endpoints = endpoints(settings, pods, statuses);
+    statuses.putAll(stores.statuses(endpoints));
     stores.keepOnly(
         "." + naming.peerService() + "." + naming.namespace() + ".svc",
         List.copyOf(endpoints.values()));
@@ -159,8 +161,10 @@ public final class Observer {
 
   // ---- the store
 
-  /// Each Pod is asked as it was made, whatever the spec says by now.
-  private Map<String, Endpoint> endpoints(Settings settings, Map<String, Pod> pods) {
+  /// Each Pod is asked as it was made, whatever the spec says by now. One whose Secret Kubernetes
+  /// does not hand out is put among the `silent`.
+  private Map<String, Endpoint> endpoints(
+      Settings settings, Map<String, Pod> pods, Map<String, StatusOutcome> silent) {
     var endpoints = new TreeMap<String, Endpoint>();
     var secrets = new Secrets(client, settings);
     for (Pod pod : pods.values()) {
@@ -168,10 +172,14 @@ public final class Observer {
       if (address != null && !address.isEmpty()) {
         String name = pod.getMetadata().getName();
         boolean https = "https".equals(Pods.annotation(pod, Labels.CLIENT_SCHEME));
-        Endpoint.Certificates tls =
-            https ? secrets.read(PodTemplate.secret(pod, Plane.CLIENT)) : null;
-        endpoints.put(
-            name, new Endpoint(address, Naming.CLIENT_PORT, settings.naming().host(name), tls));
+        try {
+          Endpoint.Certificates tls =
+              https ? secrets.read(PodTemplate.secret(pod, Plane.CLIENT)) : null;
+          endpoints.put(
+              name, new Endpoint(address, Naming.CLIENT_PORT, settings.naming().host(name), tls));
+        } catch (KubernetesClientException e) {
+          silent.put(name, new StatusOutcome.Silent(Refusal.words(e).orElseThrow(() -> e)));
+        }
       }
     }
     return endpoints;

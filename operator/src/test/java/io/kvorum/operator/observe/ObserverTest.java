@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodStatusBuilder;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.StatusBuilder;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
@@ -15,8 +16,12 @@ import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
 import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.crds.StoreMember;
+import io.kvorum.operator.plan.Health;
+import io.kvorum.operator.plan.Naming;
 import io.kvorum.operator.plan.Observed;
+import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.Reading;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
@@ -95,6 +100,33 @@ final class ObserverTest {
         .andReturn(500, new StatusBuilder().withCode(500).withMessage("later").build())
         .always();
     assertThat(look().members().getFirst().volume()).isInstanceOf(Reading.Unknown.class);
+  }
+
+  @Test
+  void secretThatMayNotBeRead_makesItsMemberSilent_andStopsNoLook() {
+    cached.add(recordOf("now"));
+    Pod pod =
+        ClusterObjects.pod(
+            new Settings(
+                new Naming("demo", "default"),
+                "now",
+                Serialization.unmarshal("tls: {}", StoreClusterSpec.class)),
+            new Step.CreatePod(
+                "demo-1",
+                Step.StartsAs.EXISTING,
+                List.of(),
+                Scheme.HTTPS,
+                PodState.Role.VOTER,
+                ""));
+    pod.setStatus(new PodStatusBuilder().withPodIP("127.0.0.1").build());
+    cached.add(pod);
+    server
+        .expect()
+        .get()
+        .withPath("/api/v1/namespaces/default/secrets/demo-client-bundle")
+        .andReturn(403, new StatusBuilder().withCode(403).withMessage("forbidden").build())
+        .always();
+    assertThat(look().members().getFirst().health()).isEqualTo(new Health.Silent("forbidden"));
   }
 
   @Test
