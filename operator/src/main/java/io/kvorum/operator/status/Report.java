@@ -49,6 +49,8 @@ public final class Report {
 
   private static final long MIB = 1024 * 1024;
   private static final Pattern NUMBER = Pattern.compile("\\d{1,9}");
+  private static final Pattern NOT_ROOT =
+      Pattern.compile("etcdserver: (user name is empty|user name not found|permission denied)");
 
   /// A Pod that has not started by then has a reason.
   private static final Duration START_LIMIT = Duration.ofSeconds(45);
@@ -439,6 +441,7 @@ public final class Report {
     return refusal()
         .or(this::volumesOfAnother)
         .or(this::writesRefused)
+        .or(this::lockedOut)
         .or(() -> troubles().filter(trouble -> STALLING.contains(trouble.reason())).findFirst())
         .or(() -> Stall.of(settings.desired(), observed).map(this::trouble))
         .or(this::longWithoutQuorum);
@@ -491,6 +494,21 @@ public final class Report {
                 "the alarm CORRUPT stops all writes; delete the Pod and the volume claim of the member"
                     + " that etcdctl alarm list names, then run etcdctl alarm disarm"))
         : noSpace();
+  }
+
+  /// The operator has no password: the store knows it by its client certificate, or not at all.
+  private Optional<Trouble> lockedOut() {
+    return NOT_ROOT
+        .matcher(whyOutOfReach() + " " + doing)
+        .results()
+        .findFirst()
+        .map(words ->
+            new Trouble(
+                "Authentication",
+                "the store does not take the operator for root (%s), so no member is added, replaced or renewed;"
+                        .formatted(words.group())
+                    + " run etcdctl auth disable, and enable it again when spec.tls.client requires"
+                    + " certificates and that of the members has CN=root, as with tls: {}"));
   }
 
   private Optional<Trouble> noSpace() {

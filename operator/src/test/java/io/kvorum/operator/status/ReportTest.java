@@ -62,6 +62,16 @@ final class ReportTest {
             "False OneZoneDecides zone north has 1 of 1 voters; without it there is no quorum");
   }
 
+  @Test
+  void storeThatAsksTheOperatorForAUser_isStalled() {
+    var refused = new Health.Silent("INVALID_ARGUMENT: etcdserver: user name is empty");
+    var members = List.of(member(1, MemberRecord.Phase.VOTER, pod(0, Trouble.NONE), refused));
+
+    assertThat(condition("Stalled", members, new Reading.Unknown<>("no voter answers")))
+        .startsWith("True Authentication")
+        .contains("etcdctl auth disable");
+  }
+
   private static String degraded(int restarts, Trouble trouble) {
     return condition("Degraded", restarts, trouble);
   }
@@ -77,6 +87,10 @@ final class ReportTest {
         List.of(
             new Listed("1", "demo-1", url(1), false, up),
             new Listed("2", "", url(2), true, silent));
+    return condition(type, members, new Reading.Known<>(list));
+  }
+
+  private static String condition(String type, List<Member> members, Reading<List<Listed>> list) {
     var observed =
         new Observed(
             Instant.EPOCH,
@@ -84,7 +98,7 @@ final class ReportTest {
             new Observed.Supports(
                 true, true, OptionalInt.of(2), Observed.BootstrapState.EXISTING, false, true),
             members,
-            new Reading.Known<>(list),
+            list,
             1,
             "c1",
             Observed.Leftovers.NONE,
