@@ -124,7 +124,7 @@ final class BundlesTest {
     lost.setStatus(new PodStatusBuilder().withPodIP("127.255.255.254").build());
     Supplier<String> waiting =
         () -> new Bundles(client).keep(settings("null"), List.of(lost), now).waiting();
-    waiting.get();
+    var _ = waiting.get();
     assertThat(waiting.get()).contains("demo-1");
 
     lost.getMetadata().setDeletionTimestamp(now.toString());
