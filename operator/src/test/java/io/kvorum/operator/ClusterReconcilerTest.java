@@ -16,6 +16,7 @@ import io.javaoperatorsdk.operator.Operator;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.operator.plan.Naming;
+import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Settings;
 import io.kvorum.operator.store.Stores;
@@ -143,7 +144,10 @@ final class ClusterReconcilerTest {
     awaitStalled(
         "{}",
         "words of 422",
-        client -> client.resource(ClusterObjects.volume(earlier, "demo-1-backup", 1)).create());
+        client ->
+            client
+                .resource(ClusterObjects.volume(earlier, "demo-1-backup", 1, Scheme.HTTP))
+                .create());
   }
 
   private void awaitStalled(String storage, String words, Consumer<KubernetesClient> before) {

@@ -7,9 +7,9 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.StoreCluster;
-import io.kvorum.operator.plan.Scheme;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreMemberStatus;
+import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Labels;
@@ -116,7 +116,9 @@ final class OwnershipTest {
   @Test
   void volumesGo_whenEverythingElseWasCollectedAlready_butNoCopyOfThem() {
     create(cluster("Retain"));
-    client.resource(ClusterObjects.volume(cluster("Retain"), "demo-1-backup", 1)).create();
+    client
+        .resource(ClusterObjects.volume(cluster("Retain"), "demo-1-backup", 1, Scheme.HTTP))
+        .create();
     new Ownership(client, _ -> {}).letGo(cluster("Delete"));
     assertThat(owned()).containsExactlyInAnyOrder("demo-1", "demo-2");
   }
@@ -135,7 +137,7 @@ final class OwnershipTest {
   @Test
   void recordAndItsVolume_getTheirLabelsBack() {
     Settings settings = cluster("Retain");
-    PersistentVolumeClaim claim = ClusterObjects.volume(settings, "demo-1", 1);
+    PersistentVolumeClaim claim = ClusterObjects.volume(settings, "demo-1", 1, Scheme.HTTP);
     claim.getMetadata().setLabels(Map.of());
     String uid = client.resource(claim).create().getMetadata().getUid();
     StoreMember record = record();
