@@ -46,10 +46,11 @@ train() {
   trap - EXIT INT
 }
 
-# Makes the jars of member and client in the folder $1 cheap to load classes from.
+# Makes the jars in the folder $1 cheap to load classes from. Operator and localkube read their version from their first jar.
 lighten() {
-  local jars
-  IFS=: read -ra jars <<<"$(<"$1/node.classpath"):$(<"$1/ctl.classpath")"
+  local jars others=
+  [ ! -e "$1/operator.classpath" ] || others=$(cut -d: -f2- "$1"/{operator,localkube}.classpath | tr '\n' :)
+  IFS=: read -ra jars <<<"$others$(<"$1/node.classpath"):$(<"$1/ctl.classpath")"
   (cd "$1" && "$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 "$root/packaging/Lighten.java" "${jars[@]}")
 }
 
@@ -140,4 +141,48 @@ load() {
   shift 2
   (run "$tools" bench io.kvorum.bench.Main -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -- "$kind" \
     --key-space-size 10000 --val-size 256 --endpoints "https://$net.$member:2379" --insecure-skip-tls-verify "$@")
+}
+
+# Makes the caches of the operator and of localkube in the folder $1, after `train`: they learn from an `up` with its sample.
+train_kubernetes() {
+  local programs=$1 folder pid= name
+  folder=$(mktemp -d)
+  trap 'kill -KILL $pid 2>/dev/null || :; rm -rf "$folder"' EXIT
+  trap 'exit 130' INT
+  printf 'kvorum: preparing fast starts: the operator at work\n' >&2
+  # A project of its own, by whose launcher localkube starts its Pods.
+  ln -s "$root/manifests" "$folder"
+  printf '%s\n' "#!$BASH" "root=${folder@Q}" "$(declare -p programs JAVA_HOME {node,operator,localkube}_flags)" \
+    "$(declare -f run learner)" 'learner "$@"' >"$folder/kvorum"
+  chmod +x "$folder/kvorum"
+  setpriv --pdeathsig KILL "$folder/kvorum" localkube up --port 0 --state-dir "$folder/state" --wait 120 \
+    </dev/null >"$folder/log" 2>&1 9>&- &
+  pid=$!
+  await 180 formed_or_ended || :
+  kill -TERM $pid 2>/dev/null || :
+  wait $pid || :
+  for name in operator localkube; do
+    {
+      grep -qsx yes "$folder/state/server/ready" && (cd "$folder" && ./kvorum $name --create) >>"$folder/log" 2>&1 \
+        && mv "$folder/$name.aot" "$programs" \
+        || printf 'kvorum: no fast start for %s: %s\n' $name "$(tail -n 1 "$folder/log")" >&2
+    } &
+  done
+  wait
+  rm -rf "$folder"
+  trap - EXIT INT
+}
+
+formed_or_ended() {
+  [ -s "$folder/state/server/ready" ] || ! kill -0 $pid 2>/dev/null
+}
+
+# Becomes the program $1, which notes what it learns; with --create it makes its cache of the notes. That is a step of its own,
+# because a Pod that is told to end has half a minute.
+learner() {
+  local -n its_flags=$1_flags
+  local mode=(-XX:AOTMode=record)
+  [ "$1" != node ] || run "$programs" node io.kvorum.node.server.Main "${its_flags[@]}" -- "${@:2}"
+  [ "$2" != --create ] || mode=(-XX:AOTMode=create -XX:AOTCache="$root/$1.aot")
+  run "$programs" "$1" "io.kvorum.$1.Main" "${its_flags[@]}" "${mode[@]}" -XX:AOTConfiguration="$root/$1.notes" -- "${@:2}"
 }
