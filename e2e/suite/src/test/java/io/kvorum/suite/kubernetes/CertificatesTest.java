@@ -2,7 +2,6 @@ package io.kvorum.suite.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Program;
@@ -49,7 +48,7 @@ final class CertificatesTest {
 
   @AfterEach
   void deleteClusters() {
-    kubernetes.kubectl("delete", "kvc", "plain", "secure", "--ignore-not-found");
+    kubernetes.kubectl("delete", "kvc", "plain", "secure", "own", "--ignore-not-found");
   }
 
   /// Applies a Secret with a certificate for all members of a cluster, signed by the authority.
@@ -85,35 +84,14 @@ final class CertificatesTest {
     }
   }
 
-  private static void form(String name, String spec) {
-    kubernetes.apply(
-        """
-        apiVersion: kvorum.io/v1alpha1
-        kind: StoreCluster
-        metadata: {name: %s}
-        spec: {storage: {size: 1Gi, retention: {onClusterDelete: Delete}}, %s}
-        """
-            .formatted(name, spec));
-    awaitCondition(name, "Ready", "");
+  private static void apply(String name, String spec) {
+    kubernetes.applyCluster(
+        name, "storage: {size: 1Gi, retention: {onClusterDelete: Delete}}, " + spec);
   }
 
-  /// Waits until the condition is true of the present spec and its message has the words.
-  private static void awaitCondition(String name, String type, String words) {
-    LocalKubernetes.await(
-        "%s is %s: %s".formatted(name, type, words),
-        BOUND,
-        () -> {
-          JsonNode cluster = kubernetes.storeCluster(name);
-          for (JsonNode each : cluster.at("/status/conditions")) {
-            if (each.path("type").asText().equals(type)) {
-              return each.path("status").asText().equals("True")
-                  && each.path("message").asText().contains(words)
-                  && each.path("observedGeneration").asLong()
-                      == cluster.at("/metadata/generation").asLong();
-            }
-          }
-          return false;
-        });
+  private static void form(String name, String spec) {
+    apply(name, spec);
+    kubernetes.awaitCondition(name, "Ready", "");
   }
 
   @Test
@@ -124,13 +102,13 @@ final class CertificatesTest {
     }
     secret("first", "plain", "ca");
     kubernetes.patch("plain", PEERS.formatted("first"));
-    awaitCondition("plain", "Ready", "");
+    kubernetes.awaitCondition("plain", "Ready", "");
 
     List<String> endpoints = kubernetes.endpoints("plain");
     kubernetes.patch("plain", PEERS.formatted("second"));
-    awaitCondition("plain", "Stalled", "Secret second does not exist");
+    kubernetes.awaitCondition("plain", "Stalled", "Secret second does not exist");
     secret("second", "plain", "other");
-    awaitCondition("plain", "Ready", "");
+    kubernetes.awaitCondition("plain", "Ready", "");
     assertThat(field("plain-peer-bundle", "ca.crt")).isEqualTo(base64("other.crt"));
     assertThat(kubernetes.endpoints("plain"))
         .as("the addresses of the same Pods")
@@ -138,6 +116,33 @@ final class CertificatesTest {
     try (var client = new StoreClient(kubernetes.endpoints("plain").getFirst())) {
       assertThat(client.get("kept", false).getKvsCount()).isOne();
     }
+  }
+
+  @Test
+  void secretForClients_isCorrected_andGetsAnotherAuthority() throws Exception {
+    String hosts = "DNS:*.own-peer.default.svc";
+    certificates.issue("own", hosts);
+    secret("own", Map.of("tls.crt", "own.crt", "tls.key", "own.key"));
+    apply(
+        "own",
+        "version: 0.1.0, replicas: 1, tls: {client: {source: Secret, secretRef: {name: own}}}");
+    kubernetes.awaitCondition("own", "Stalled", "Secret own has no ca.crt");
+    secret("own", "own", "ca");
+    kubernetes.awaitCondition("own", "Ready", "");
+
+    certificates.openssl(
+        ("req -x509 -key own.key -subj /CN=own -CA ca.crt -CAkey ca.key -out server.crt"
+                + " -addext extendedKeyUsage=serverAuth -addext subjectAltName="
+                + hosts)
+            .split(" ", -1));
+    secret("own", Map.of("tls.crt", "server.crt", "tls.key", "own.key", "ca.crt", "ca.crt"));
+    kubernetes.awaitCondition("own", "Stalled", "Secret own");
+    kubernetes.awaitCondition("own", "Stalled", "without clientAuth");
+    kubernetes.awaitCondition("own", "Available", "");
+
+    secret("own", "own", "other");
+    kubernetes.awaitCondition("own", "Ready", "");
+    assertThat(field("own-client-bundle", "ca.crt")).isEqualTo(base64("other.crt"));
   }
 
   private static String field(String secret, String key) {
@@ -160,8 +165,8 @@ final class CertificatesTest {
 
     kubernetes.kubectl("delete", "secret", "secure-client-ca");
 
-    awaitCondition("secure", "Reconciling", "");
-    awaitCondition("secure", "Ready", "");
+    kubernetes.awaitCondition("secure", "Reconciling", "");
+    kubernetes.awaitCondition("secure", "Ready", "");
     assertThat(field("secure-client-bundle", "ca.crt"))
         .isNotEqualTo(authority)
         .isEqualTo(field("secure-client-app", "ca.crt"));

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -35,6 +36,8 @@ final class LocalKubernetes implements AutoCloseable {
   private static final String CLIENT_PORT = ":2379";
   private static final String PODS_OF_CLUSTER =
       "/api/v1/namespaces/default/pods?labelSelector=kvorum.io/cluster%3D";
+  private static final String CLUSTERS =
+      "/apis/kvorum.io/v1alpha1/namespaces/default/storeclusters";
   private static final String PROXY_SERVES = "Starting to serve on ";
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -78,6 +81,18 @@ final class LocalKubernetes implements AutoCloseable {
     if (result.exitCode() != 0) {
       throw new AssertionError(kind + " " + object + ":\n" + result.output() + result.errors());
     }
+  }
+
+  /// Applies a StoreCluster with these fields in its spec.
+  void applyCluster(String name, String spec) {
+    apply(
+        """
+        apiVersion: kvorum.io/v1alpha1
+        kind: StoreCluster
+        metadata: {name: %s}
+        spec: {%s}
+        """
+            .formatted(name, spec));
   }
 
   /// Merges JSON into a cluster's spec.
@@ -190,7 +205,7 @@ final class LocalKubernetes implements AutoCloseable {
 
   /// The StoreCluster of this name, as the API has it.
   JsonNode storeCluster(String name) {
-    return get("/apis/kvorum.io/v1alpha1/namespaces/default/storeclusters/" + name);
+    return get(CLUSTERS + "/" + name);
   }
 
   /// The Pod of this name; a missing node when there is none.
@@ -243,12 +258,7 @@ final class LocalKubernetes implements AutoCloseable {
   SortedMap<String, String> endpointsByName(String cluster) {
     var found = new TreeMap<String, String>();
     for (JsonNode pod : get(PODS_OF_CLUSTER + cluster).path("items")) {
-      boolean ready = false;
-      for (JsonNode condition : pod.path("status").path("conditions")) {
-        ready |=
-            condition.path("type").asText().equals("Ready")
-                && condition.path("status").asText().equals("True");
-      }
+      boolean ready = condition(pod, "Ready").path("status").asText().equals("True");
       if (ready && !pod.path("metadata").has("deletionTimestamp")) {
         found.put(
             pod.path("metadata").path("name").asText(),
@@ -270,6 +280,52 @@ final class LocalKubernetes implements AutoCloseable {
   /// Waits for something that the API or the members tell.
   static void await(String what, Duration bound, Callable<Boolean> condition) {
     Await.until(what, bound, BETWEEN_QUESTIONS, condition);
+  }
+
+  /// Waits until the condition is true of the present spec and its message has the words.
+  void awaitCondition(String name, String type, String words) {
+    try {
+      await(
+          "%s is %s: %s".formatted(name, type, words),
+          TrialCluster.SETTLES,
+          () -> {
+            JsonNode cluster = storeCluster(name);
+            JsonNode found = condition(cluster, type);
+            return found.path("status").asText().equals("True")
+                && found.path("message").asText().contains(words)
+                && found.path("observedGeneration").asLong()
+                    == cluster.at("/metadata/generation").asLong();
+          });
+    } catch (AssertionError e) {
+      throw explain(name, e);
+    }
+  }
+
+  /// An object's condition; a missing node when it has none of the type.
+  static JsonNode condition(JsonNode object, String type) {
+    return object
+        .at("/status/conditions")
+        .valueStream()
+        .filter(each -> each.path("type").asText().equals(type))
+        .findFirst()
+        .orElse(MissingNode.getInstance());
+  }
+
+  /// Does the work, and tells every state that these clusters were in meanwhile, in their order.
+  List<JsonNode> statesDuring(List<String> clusters, Runnable work) throws IOException {
+    String since = get(CLUSTERS).at("/metadata/resourceVersion").asText();
+    try (Program watch = start("get", "--raw", CLUSTERS + "?watch=true&resourceVersion=" + since)) {
+      work.run();
+      String mark = "after-" + since;
+      kubectl("annotate", "kvc", clusters.getFirst(), "--overwrite", "seen=" + mark);
+      watch.awaitLine(mark, COMMAND_BOUND);
+      var states = new ArrayList<JsonNode>();
+      for (String line : watch.output().lines().takeWhile(each -> !each.contains(mark)).toList()) {
+        states.add(JSON.readTree(line).path("object"));
+      }
+      states.removeIf(state -> !clusters.contains(state.at("/metadata/name").asText()));
+      return states;
+    }
   }
 
   /// Waits until the cluster has this many voting members, all ready, nothing under way, and its

@@ -3,7 +3,6 @@ package io.kvorum.suite.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.suite.history.StoreClient;
 import java.time.Duration;
 import java.time.LocalDate;
@@ -18,6 +17,9 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// What people do to their clusters with kubectl and did not mean: the data stays, the status says
 /// what is wrong, and whoever takes the edit back has the cluster they had.
@@ -44,14 +46,8 @@ final class MistakesTest {
   // ---- what they type
 
   private static void apply(String name, int replicas, String storage) {
-    kubernetes.apply(
-        """
-        apiVersion: kvorum.io/v1alpha1
-        kind: StoreCluster
-        metadata: {name: %s}
-        spec: {replicas: %d, version: "0.1.0", storage: {size: 1Gi%s}}
-        """
-            .formatted(name, replicas, storage));
+    kubernetes.applyCluster(
+        name, "replicas: %d, version: 0.1.0, storage: {size: 1Gi%s}".formatted(replicas, storage));
   }
 
   /// A cluster with a key in it.
@@ -78,20 +74,8 @@ final class MistakesTest {
     }
   }
 
-  /// Waits until the condition is true and its message has the words.
   private static void awaitCondition(String name, String type, String words) {
-    LocalKubernetes.await(
-        "%s is %s: %s".formatted(name, type, words),
-        BOUND,
-        () -> {
-          for (JsonNode each : kubernetes.storeCluster(name).at("/status/conditions")) {
-            if (each.path("type").asText().equals(type)) {
-              return each.path("status").asText().equals("True")
-                  && each.path("message").asText().contains(words);
-            }
-          }
-          return false;
-        });
+    kubernetes.awaitCondition(name, type, words);
   }
 
   private static void awaitReady(String name) {
@@ -301,6 +285,30 @@ final class MistakesTest {
                 .contains("other"));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "budget, pdb, budget, create pdb budget --selector=app=shop --min-available=1",
+    "map, configmap, map-bootstrap, create configmap map-bootstrap --from-literal=a=b"
+  })
+  void objectOfAnother_outlivesTheClusterOfItsName(
+      String cluster, String kind, String name, String command) {
+    kubernetes.kubectl(command.split(" ", -1));
+    String[] look = {
+      "get",
+      kind,
+      name,
+      "-o",
+      "jsonpath={.metadata['uid','labels','ownerReferences']}{.spec}{.data}"
+    };
+    String before = kubernetes.kubectl(look);
+
+    apply(cluster, 3, "");
+    awaitCondition(cluster, "Stalled", " " + name + " exists and is not this cluster's");
+    kubernetes.kubectl("delete", "kvc", cluster, "--cascade=foreground");
+
+    assertThat(kubernetes.kubectl(look)).isEqualTo(before);
+  }
+
   @Test
   void firstMemberThatCannotStart_isToldWithItsReason() {
     kubernetes.apply(
@@ -333,14 +341,17 @@ final class MistakesTest {
     }
   }
 
-  @Test
-  void nodeOfTheOnlyMember_isDrained() {
-    form("drained", 1, "");
-    String node = kubernetes.pod("drained-1").at("/spec/nodeName").asText();
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void nodeOfAMemberThatCannotBeSpared_isDrained(int replicas) {
+    String name = "drained" + replicas;
+    form(name, replicas, "");
+    assertThat(kubernetes.kubectl("get", "kvc", name)).containsPattern(name + " +\\w+ +0 ");
+    String node = kubernetes.pod(name + "-1").at("/spec/nodeName").asText();
     kubernetes.kubectl(
         "drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=50s");
     kubernetes.kubectl("uncordon", node);
-    assertHoldsItsData("drained", 1);
+    assertHoldsItsData(name, replicas);
   }
 
   @Test
