@@ -155,17 +155,16 @@ train_kubernetes() {
   printf '%s\n' "#!$BASH" "root=${folder@Q}" "$(declare -p programs JAVA_HOME {node,operator,localkube}_flags)" \
     "$(declare -f run learner)" 'learner "$@"' >"$folder/kvorum"
   chmod +x "$folder/kvorum"
-  setpriv --pdeathsig KILL "$folder/kvorum" localkube up --port 0 --state-dir "$folder/state" --wait 120 \
-    </dev/null >"$folder/log" 2>&1 9>&- &
+  setpriv --pdeathsig KILL "$folder/kvorum" localkube up --port 0 --state-dir "$folder/state" </dev/null >"$folder/log" 2>&1 9>&- &
   pid=$!
-  await 180 formed_or_ended || :
+  await 300 formed_or_ended || :
   kill -TERM $pid 2>/dev/null || :
   wait $pid || :
   for name in operator localkube; do
     {
       grep -qsx yes "$folder/state/server/ready" && (cd "$folder" && ./kvorum $name --create) >>"$folder/log" 2>&1 \
         && mv "$folder/$name.aot" "$programs" \
-        || printf 'kvorum: no fast start for %s: %s\n' $name "$(tail -n 1 "$folder/log")" >&2
+        || printf 'kvorum: no fast start for %s: %s\n' $name "$(grep -v 'AOTConfiguration recorded' "$folder/log" | tail -n 1)" >&2
     } &
   done
   wait
