@@ -39,8 +39,8 @@ public record Observed(
   }
 
   /// The objects around the members, each as it would be written now. `deletionWaits`: the
-  /// StoreCluster is not gone before the operator has seen to the volumes. `volumesMarked`: each
-  /// volume goes or stays with the cluster, as the spec says.
+  /// StoreCluster is not gone before the operator has seen to the volumes. `volumesMarked`: records
+  /// and volumes have their labels, and no volume has the cluster for an owner.
   public record Supports(
       boolean peerService,
       boolean clientService,

@@ -115,29 +115,27 @@ public final class Planner {
                   : "the cluster is not formed"));
     }
     disruptionBudget(s).ifPresent(missing::add);
-    volumeOwners(s).ifPresent(missing::add);
-    return missing.stream();
+    return Stream.concat(missing.stream(), retention(s));
   }
 
-  /// Volumes that go with the cluster belong to it. The deletion of such a cluster waits for the
-  /// operator, since the spec may have been changed a moment before.
-  private static Optional<Step> volumeOwners(Situation s) {
+  /// The deletion of a cluster whose volumes go with it waits for the operator, who reads the spec
+  /// then. Until then the cluster owns none of them.
+  private static Stream<Step> retention(Situation s) {
     boolean keeps = s.desired().retention().keepOnClusterDelete();
     Observed.Supports there = s.observed().supports();
-    if (!keeps && !there.deletionWaits()) {
-      return Optional.of(
-          support(Step.Support.DELETION_WAITS, 1, "volumes are to go with the cluster"));
-    }
+    var steps = new ArrayList<Step>();
     if (!there.volumesMarked()) {
-      return Optional.of(
-          support(
-              Step.Support.VOLUMES_MARKED,
-              0,
-              keeps ? "volumes outlive the cluster" : "volumes go with the cluster"));
+      steps.add(support(Step.Support.VOLUMES_MARKED, 0, "volumes need their labels and no owner"));
     }
-    return keeps && there.deletionWaits()
-        ? Optional.of(support(Step.Support.DELETION_WAITS, 0, "volumes outlive the cluster"))
-        : Optional.empty();
+    // The finalizer is the last protection of a volume that has an owner.
+    if (keeps ? there.deletionWaits() && there.volumesMarked() : !there.deletionWaits()) {
+      steps.add(
+          support(
+              Step.Support.DELETION_WAITS,
+              keeps ? 0 : 1,
+              keeps ? "volumes outlive the cluster" : "volumes are to go with the cluster"));
+    }
+    return steps.stream();
   }
 
   /// A budget smaller than the quorum would let a drain stop the store; one that followed the

@@ -98,10 +98,16 @@ final class Repairs {
     if (down && seat != null && cannotJoin(s, seat, pod)) {
       return delete(member, pod, "its initial-cluster list is out of date");
     }
-    if (seat != null && !seat.listed().learner() && pod.role() == PodState.Role.LEARNER) {
+    boolean votes = pod.role() == PodState.Role.VOTER;
+    if (seat != null && seat.listed().learner() == votes) {
       return Optional.of(
           new Step.LabelPod(
-              member.name(), pod.uid(), PodState.Role.VOTER, "it votes: clients may find it"));
+              member.name(),
+              pod.uid(),
+              votes ? PodState.Role.LEARNER : PodState.Role.VOTER,
+              votes
+                  ? "it is a learner: clients must not find it"
+                  : "it votes: clients may find it"));
     }
     return Optional.empty();
   }

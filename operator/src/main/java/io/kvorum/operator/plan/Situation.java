@@ -108,12 +108,13 @@ final class Situation {
   /// Whether another learner is added before the first gets its Pod, so that both start at once. A
   /// member that joins must be told of all others, and only a single voter takes two in a row.
   boolean awaitsSecondLearner() {
-    return desired.maxLearners() > 1
-        && wanted() > 2
-        && seats.size() == 2
-        && learners().size() == 1
+    if (desired.maxLearners() < 2 || seats.size() != 2 || learners().size() != 1) {
+      return false;
+    }
+    Member first = learners().getFirst().member();
+    return wanted() > 2
         && learners().getFirst().listed().name().isEmpty()
-        && learners().getFirst().member() instanceof Member first
+        && first != null
         && first.pod() instanceof PodState.Absent
         && Copies.dataIsThere(first)
         && observed.refused().steps().isEmpty()

@@ -125,7 +125,10 @@ final class FakeKubernetes {
   int mostPods = Integer.MAX_VALUE;
 
   boolean volumesGrow = true;
-  boolean volumesGoWithCluster;
+
+  /// As an earlier operator left them: Kubernetes would delete them with the cluster.
+  boolean volumesAreOwned;
+
   boolean deletionWaits;
   boolean peerService;
   boolean clientService;

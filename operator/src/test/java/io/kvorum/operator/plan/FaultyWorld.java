@@ -353,7 +353,7 @@ final class FaultyWorld {
   }
 
   private void disturb() {
-    switch (random.nextInt(25)) {
+    switch (random.nextInt(26)) {
       case 0, 1 -> world.scale(random.nextInt(5) == 0 ? 0 : random.nextInt(1, 6));
       case 2 -> pick(world.kubernetes.pods).ifPresent(p -> world.stop(p, 137));
       case 3 -> deletePod();
@@ -377,6 +377,7 @@ final class FaultyWorld {
       case 21 -> breakVolume(volume -> volume.damaged = true);
       case 22 -> breakVolume(volume -> volume.unmountable = true);
       case 23 -> world.grow(2 * FakeKubernetes.LARGEST_VOLUME);
+      case 24 -> world.kubernetes.volumesAreOwned = true;
       default -> renew();
     }
   }

@@ -142,7 +142,8 @@ final class World {
   }
 
   private boolean volumesFollowThePolicy() {
-    return kubernetes.volumesGoWithCluster != desired.retention().keepOnClusterDelete();
+    return !kubernetes.volumesAreOwned
+        && kubernetes.deletionWaits != desired.retention().keepOnClusterDelete();
   }
 
   /// The StoreCluster is deleted and applied again, which begins to count anew.
@@ -325,7 +326,7 @@ final class World {
             kubernetes.budget,
             kubernetes.bootstrapState,
             kubernetes.deletionWaits,
-            volumesFollowThePolicy()),
+            !kubernetes.volumesAreOwned),
         members,
         list,
         lastVoters,
@@ -628,8 +629,7 @@ final class World {
           kubernetes.bootstrapState =
               support.value() == 1 ? BootstrapState.NEW : BootstrapState.EXISTING;
       case DELETION_WAITS -> kubernetes.deletionWaits = support.value() == 1;
-      case VOLUMES_MARKED ->
-          kubernetes.volumesGoWithCluster = !desired.retention().keepOnClusterDelete();
+      case VOLUMES_MARKED -> kubernetes.volumesAreOwned = false;
     }
   }
 
