@@ -212,7 +212,8 @@ final class Careless {
         desired,
         o,
         o.supports().clientService() || o.latches().bootstrapped(),
-        o.supports().volumesMarked());
+        o.supports().volumesMarked(),
+        o.supports().disruptionBudget());
   }
 
   static Step ofEditedRetention(Desired desired, Observed o) {
@@ -220,11 +221,16 @@ final class Careless {
         desired,
         o,
         o.supports().clientService(),
-        o.supports().volumesMarked() || desired.retention().keepOnClusterDelete());
+        o.supports().volumesMarked() || desired.retention().keepOnClusterDelete(),
+        o.supports().disruptionBudget());
   }
 
   private static Step withSupports(
-      Desired desired, Observed o, boolean clientService, boolean volumesMarked) {
+      Desired desired,
+      Observed o,
+      boolean clientService,
+      boolean volumesMarked,
+      OptionalInt budget) {
     Observed.Supports s = o.supports();
     return PlannerWorldsTest.sound(
         desired,
@@ -234,7 +240,7 @@ final class Careless {
             new Observed.Supports(
                 s.peerService(),
                 clientService,
-                s.disruptionBudget(),
+                budget,
                 s.bootstrapState(),
                 s.deletionWaits(),
                 volumesMarked),
@@ -246,11 +252,17 @@ final class Careless {
             o.refused()));
   }
 
-  /// The budget is a quorum, whatever the size.
+  /// The budget of one or two members keeps them all.
   static Step ofSmallClusters(Desired desired, Observed o) {
-    Step step = PlannerWorldsTest.sound(desired, o);
-    return step instanceof Step.Done && desired.replicas() < 3 && desired.replicas() > 0
-        ? new Step.ApplySupport(Step.Support.DISRUPTION_BUDGET, desired.replicas(), "a quorum")
+    if (desired.replicas() > 2) {
+      return PlannerWorldsTest.sound(desired, o);
+    }
+    Observed.Supports s = o.supports();
+    OptionalInt seen = s.disruptionBudget().stream().map(budget -> budget - 1).findFirst();
+    Step step = withSupports(desired, o, s.clientService(), s.volumesMarked(), seen);
+    return step instanceof Step.ApplySupport(var what, var value, var why)
+            && what == Step.Support.DISRUPTION_BUDGET
+        ? new Step.ApplySupport(what, value + 1, why)
         : step;
   }
 

@@ -94,7 +94,8 @@ final class PlannerWorldsTest {
       } catch (AssertionError | RuntimeException found) {
         // It is the bug that was found only if the same world is passed without it.
         new FaultyWorld(new SplittableRandom(seed), PlannerWorldsTest::sound, o -> o).run();
-        System.out.println("seed " + seed + " finds: " + bug.name());
+        String how = String.valueOf(found.getMessage()).strip().replaceAll("\\s+", " ");
+        System.out.printf("seed %d finds: %s: %.100s%n", seed, bug.name(), how);
         return;
       }
     }
