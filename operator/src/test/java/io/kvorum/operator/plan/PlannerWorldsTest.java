@@ -44,14 +44,17 @@ final class PlannerWorldsTest {
             new Bug("learners are promoted by removing one", PlannerWorldsTest::removesWell),
             new Bug("the serial is not remembered", PlannerWorldsTest::sameSerial),
             new Bug("a silent voter is never replaced", PlannerWorldsTest::neverReplaces),
-            new Bug(
-                "a volume that is being deleted counts as one that stays", Careless::ofDeletion),
-            new Bug("a volume that is being deleted is not left", Careless::ofDeletedVolumes),
+            new Bug("a volume that is being deleted counts as one that stays", Careless::ofDeletion)
+                .shownBy("copies of the data"),
+            new Bug("a volume that is being deleted is not left", Careless::ofDeletedVolumes)
+                .shownBy("last step: Done"),
             new Bug("a refused write is tried again and again", Careless::ofRefusals),
             new Bug("nobody asks whether the next Pod is taken", Careless::ofTheNextPod),
-            new Bug("time in which nobody looked counts", Careless::ofPauses),
+            new Bug("time in which nobody looked counts", Careless::ofPauses)
+                .shownBy("was waited for"),
             new Bug("the old member goes before the new one has a node", Careless::ofSuccessors),
-            new Bug("members are dialled by TLS before all have the files", Careless::ofFiles),
+            new Bug("members are dialled by TLS before all have the files", Careless::ofFiles)
+                .shownBy("a quorum is well"),
             new Bug("somebody else's volume is not seen", Careless::ofForeignVolumes),
             new Bug("what an earlier cluster left is not seen", Careless::ofEarlierClusters),
             new Bug("volumes stay marked for deletion", Careless::ofEditedRetention),
@@ -68,7 +71,8 @@ final class PlannerWorldsTest {
             Bug.inStatus(
                 "a deleted claim is not told",
                 o -> Careless.withMembers(o, Careless::asIfItStayed)),
-            Bug.inStatus("who is listed counts as serving", PlannerWorldsTest::allWell))
+            Bug.inStatus("who is listed counts as serving", PlannerWorldsTest::allWell)
+                .shownBy("Ready while"))
         .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> assertFound(bug)));
   }
 
@@ -77,13 +81,21 @@ final class PlannerWorldsTest {
   }
 
   private record Bug(
-      String name, BiFunction<Desired, Observed, Step> planner, UnaryOperator<Observed> reported) {
+      String name,
+      BiFunction<Desired, Observed, Step> planner,
+      UnaryOperator<Observed> reported,
+      String sign) {
     Bug(String name, BiFunction<Desired, Observed, Step> planner) {
-      this(name, planner, o -> o);
+      this(name, planner, o -> o, "");
+    }
+
+    /// Only a violation with these words counts: the way it is planted may cause others.
+    Bug shownBy(String words) {
+      return new Bug(name, planner, reported, words);
     }
 
     static Bug inStatus(String name, UnaryOperator<Observed> reported) {
-      return new Bug(name, PlannerWorldsTest::sound, reported);
+      return new Bug(name, PlannerWorldsTest::sound, reported, "");
     }
   }
 
@@ -92,9 +104,12 @@ final class PlannerWorldsTest {
       try {
         new FaultyWorld(new SplittableRandom(seed), bug.planner(), bug.reported()).run();
       } catch (AssertionError | RuntimeException found) {
+        String how = String.valueOf(found.getMessage()).strip().replaceAll("\\s+", " ");
+        if (!how.contains(bug.sign())) {
+          continue;
+        }
         // It is the bug that was found only if the same world is passed without it.
         new FaultyWorld(new SplittableRandom(seed), PlannerWorldsTest::sound, o -> o).run();
-        String how = String.valueOf(found.getMessage()).strip().replaceAll("\\s+", " ");
         System.out.printf("seed %d finds: %s: %.100s%n", seed, bug.name(), how);
         return;
       }
