@@ -73,6 +73,11 @@ public final class Copies {
         && volume.uid().equals(member.record().volumeUid());
   }
 
+  /// Whether a member that does not answer can't come back as who it was.
+  public static boolean hasLostData(Member member) {
+    return !Diagnosis.dataGone(member).isEmpty();
+  }
+
   /// Whether a member's volume lives only as long as its Pod.
   public static boolean isDoomed(Member member) {
     return member.volume() instanceof Reading.Known<VolumeState>(VolumeState claim)

@@ -65,7 +65,7 @@ final class Diagnosis {
   }
 
   /// Why the data a member is known by cannot be under it any more; empty when it may be.
-  private static String dataGone(Member member) {
+  static String dataGone(Member member) {
     if (member.pod() instanceof PodState.Present pod
         && pod.exitCode().orElse(0) == EXIT_IDENTITY_LOST) {
       return "its volume no longer holds its identity";
@@ -133,7 +133,7 @@ final class Diagnosis {
       return new Verdict.Failed("its data is damaged");
     }
     if (pod.restarts() < desired.failurePolicy().crashLoopRestarts()) {
-      return new Verdict.Recovering("it starts");
+      return new Verdict.Recovering("it is starting");
     }
     String why = "it restarts again and again";
     return provenTemplates.contains(pod.template())

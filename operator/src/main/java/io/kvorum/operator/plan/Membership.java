@@ -74,14 +74,15 @@ final class Membership {
         .orElseGet(() -> new Step.Wait("nobody can take the lead from " + leader.name()));
   }
 
-  /// A voter that will not come back makes room for a new member.
+  /// A voter that will not come back makes room for a new member. One whose data is gone is first,
+  /// for it waits for no successor; then one whose replacement has begun.
   static Optional<Step> replaceFailed(Situation s) {
-    for (Seat seat : s.ownVoters()) {
-      if (!seat.well() && due(s, seat)) {
-        return Optional.of(replace(s, seat, s.verdict(seat)));
-      }
-    }
-    return Optional.empty();
+    return s.ownVoters().stream()
+        .filter(seat -> !seat.well() && due(s, seat))
+        .min(
+            Comparator.comparing((Seat seat) -> s.verdict(seat) instanceof Verdict.Failed)
+                .thenComparing(seat -> !s.wasReplaced(seat.name())))
+        .map(seat -> replace(s, seat, s.verdict(seat)));
   }
 
   private static boolean due(Situation s, Seat seat) {
@@ -196,7 +197,7 @@ final class Membership {
                   && pod.life() == PodState.Life.RUNNING
                   && pod.trouble() == PodState.Trouble.NONE
               ? Optional.empty()
-              : Optional.of(new Step.Wait(name + " would take its place, and does not start"));
+              : Optional.of(new Step.Wait(name + " is to take its place and has not started"));
     };
   }
 

@@ -665,6 +665,7 @@ public final class Report {
   private Condition degraded() {
     return troubles()
         .findFirst()
+        .or(() -> stall().filter(_ -> !quorumWell() && settings.replicas() > 0))
         .map(trouble -> is("Degraded", trouble.reason(), trouble.message()))
         .orElseGet(() -> isNot("Degraded", "AllWell", "no member is in trouble"));
   }
@@ -772,6 +773,9 @@ public final class Report {
   }
 
   private String reason(Member member) {
+    if (!member.answers() && Copies.hasLostData(member)) {
+      return "DataGone";
+    }
     return switch (member.pod()) {
       case PodState.Absent() -> "PodMissing";
       case PodState.Present pod ->

@@ -105,14 +105,20 @@ final class Careless {
   }
 
   static Step ofPauses(Desired desired, Observed o) {
-    return next(
-        desired,
-        o,
-        m -> {
-          MemberRecord r = m.record();
-          Outage outage = r.outage() == null ? null : new Outage(r.outage().since(), o.now());
-          return with(m, with(r, outage), m.volume());
-        });
+    Step step =
+        next(
+            desired,
+            o,
+            m -> {
+              MemberRecord r = m.record();
+              Outage outage = r.outage() == null ? null : new Outage(r.outage().since(), o.now());
+              return with(m, with(r, outage), m.volume());
+            });
+    if (!(step instanceof Step.SaveRecord(var name, var _, var record, var reason))) {
+      return step;
+    }
+    Member real = o.members().stream().filter(m -> m.name().equals(name)).findFirst().orElseThrow();
+    return new Step.SaveRecord(name, real.record(), record, reason);
   }
 
   private static MemberRecord with(MemberRecord r, @Nullable Outage outage) {

@@ -370,7 +370,8 @@ final class FaultyWorld {
       case 14 -> takeNextName();
       case 15 -> world.tick(Duration.ofHours(1));
       case 16 -> startOver();
-      case 17 -> world.skew = world.skew.plusHours(random.nextBoolean() ? 1 : -1);
+      // Not by an hour: set back by just the time that nobody looked, a clock hides that pause.
+      case 17 -> world.skew = world.skew.plusMinutes(random.nextBoolean() ? 47 : -47);
       case 18 -> world.kubernetes.clientService = false;
       case 19 -> world.kubernetes.mostPods = random.nextInt(1, 8);
       case 20 -> world.follow(random.nextBoolean(), random.nextBoolean() ? NEVER : List.of());

@@ -54,7 +54,7 @@ final class PlannerWorldsTest {
                 .shownBy("was waited for"),
             new Bug("the old member goes before the new one has a node", Careless::ofSuccessors),
             new Bug("members are dialled by TLS before all have the files", Careless::ofFiles)
-                .shownBy("a quorum is well"),
+                .shownBy("trouble in planned work"),
             new Bug("somebody else's volume is not seen", Careless::ofForeignVolumes),
             new Bug("what an earlier cluster left is not seen", Careless::ofEarlierClusters),
             new Bug("volumes stay marked for deletion", Careless::ofEditedRetention),

@@ -427,7 +427,7 @@ final class MistakesTest {
         "picky",
         "{\"failurePolicy\":{\"replaceAfter\":\"1s\"},"
             + "\"podTemplate\":{\"nodeSelector\":{\"disk\":\"none\"}}}");
-    awaitCondition("picky", "Progressing", "would take its place, and does not start");
+    awaitCondition("picky", "Progressing", "is to take its place and has not started");
     awaitCondition("picky", "Stalled", "node");
     assertThat(claims("picky"))
         .contains(
