@@ -288,7 +288,7 @@ final class Membership {
   /// Two learners share the operation of either.
   private static boolean isBroughtIn(Situation s, String name) {
     return s.operationIs(Kind.REPLACE_MEMBER, name)
-        || s.learners().stream().anyMatch(seat -> s.operationIs(Kind.ADD_MEMBER, seat.name()));
+        || s.seats().stream().anyMatch(seat -> s.operationIs(Kind.ADD_MEMBER, seat.name()));
   }
 
   /// Nothing new is begun while a voter is not well, for whatever reason.

@@ -25,6 +25,9 @@ public final class Bundles {
   /// Passes follow each other within milliseconds, and Secrets are in no cache.
   private static final Duration GOOD_FOR = Duration.ofSeconds(3);
 
+  /// When nothing is wrong and nothing under way.
+  private static final Duration GOOD_AT_REST_FOR = Duration.ofSeconds(10);
+
   /// So long cert-manager may take before somebody has to look.
   private static final Duration ISSUING = Duration.ofSeconds(45);
 
@@ -48,7 +51,7 @@ public final class Bundles {
     List<Object> asked = List.of(settings.uid(), settings.spec(), settings.tlsDefaults());
     if (!asked.equals(subject)) {
       since = now;
-    } else if (Duration.between(looked, now).abs().compareTo(GOOD_FOR) < 0) {
+    } else if (Duration.between(looked, now).abs().compareTo(goodFor()) < 0) {
       return found;
     }
     var secrets = new Secrets(client, settings);
@@ -68,6 +71,10 @@ public final class Bundles {
     }
     subject = asked;
     return found;
+  }
+
+  private Duration goodFor() {
+    return found.fault().isEmpty() && found.waiting().isEmpty() ? GOOD_AT_REST_FOR : GOOD_FOR;
   }
 
   /// One look at one plane.
