@@ -493,7 +493,8 @@ public final class Observer {
     return own.isEmpty() ? Pods.otherContainer(pod, slow) : own;
   }
 
-  /// A kubelet tells only by an event that it can't mount a volume. Empty if there is none to read.
+  /// A kubelet tells only by an event that it can't mount a volume. Empty if something went well
+  /// since.
   private String latestWarning(Pod pod) {
     try {
       return client
@@ -504,8 +505,11 @@ public final class Observer {
           .list()
           .getItems()
           .stream()
-          .filter(event -> "Warning".equals(event.getType()) && event.getLastTimestamp() != null)
+          .filter(event -> event.getLastTimestamp() != null)
           .max(Comparator.comparing(Event::getLastTimestamp))
+          .filter(event -> "Warning".equals(event.getType()))
+          // A volume that moves is attached to its old node for a while.
+          .filter(event -> !"FailedAttachVolume".equals(event.getReason()))
           .map(Event::getMessage)
           .orElse("");
     } catch (KubernetesClientException _) {

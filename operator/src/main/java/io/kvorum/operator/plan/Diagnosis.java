@@ -129,7 +129,9 @@ final class Diagnosis {
       return new Verdict.NeverReplaced(
           "Kubernetes finds it ready and the operator cannot reach it");
     }
-    if (EXIT_DAMAGED.contains(pod.exitCode().orElse(0))) {
+    // Another version may take sound data for damaged.
+    if (EXIT_DAMAGED.contains(pod.exitCode().orElse(0))
+        && provenTemplates.contains(pod.template())) {
       return new Verdict.Failed("its data is damaged");
     }
     if (pod.restarts() < desired.failurePolicy().crashLoopRestarts()) {
@@ -138,7 +140,8 @@ final class Diagnosis {
     String why = "it restarts again and again";
     return provenTemplates.contains(pod.template())
         ? new Verdict.Failed(why)
-        : new Verdict.NeedsOwner(why + ", with settings no healthy member runs with");
+        : new Verdict.NeedsOwner(
+            why + ", with settings no healthy member runs with: undo the edit");
   }
 
   /// The proof text of a member, if its template counts as proof.

@@ -138,8 +138,8 @@ final class Membership {
           "takes the place of " + failed.name() + ": " + why);
     }
     return Optional.of(successor.get())
-        .filter(_ -> verdict instanceof Verdict.Failed && !freesItsPlace(failed))
-        .flatMap(name -> place(s, name))
+        .filter(_ -> verdict instanceof Verdict.Failed)
+        .flatMap(name -> freesItsPlace(failed) ? prepare(s, name) : place(s, name))
         .orElseGet(() -> new Step.RemoveMember(failed.name(), failed.listed().id(), why));
   }
 

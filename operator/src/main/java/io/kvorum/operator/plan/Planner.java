@@ -155,9 +155,11 @@ public final class Planner {
                 Step.Support.DISRUPTION_BUDGET, wanted, "these voters must stay during a drain"));
   }
 
-  /// Whether missing voters are about to come. A drain does not wait for those that can't.
+  /// Whether missing voters are about to come. A drain does not wait for those that can't, unless
+  /// two are left of more: they serve, and either one's eviction would end that.
   private static boolean grows(Situation s) {
     return !s.latches().bootstrapped()
+        || s.voters().size() == 2
         || s.operation().isEmpty()
         || s.operationIsYoungerThan(JOINS_WITHIN)
         || s.learners().stream().anyMatch(Seat::well);

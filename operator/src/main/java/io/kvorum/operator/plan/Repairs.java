@@ -121,7 +121,11 @@ final class Repairs {
             .isPresent();
     return member.isCutOff()
         && !anotherRestarts
-        && (s.listKnown() || s.observed().members().stream().allMatch(Member::answers));
+        && (s.listKnown() || s.observed().members().stream().allMatch(Repairs::stays));
+  }
+
+  private static boolean stays(Member member) {
+    return member.answers() && Copies.isHeld(member.pod());
   }
 
   /// Who joins must name exactly the members that are there; who once joined is not asked again.

@@ -29,10 +29,20 @@ public record Stall(String reason, String why, Optional<Member> member) {
         || voters.size() - lost.size() >= Situation.quorum(voters.size())) {
       return Optional.empty();
     }
+    List<Member> left = voters.stream().filter(m -> !lost.contains(m)).toList();
     String why =
-        "the data of %s is gone, and no quorum has a copy; restore a backup into a new cluster"
-            .formatted(lost.stream().map(Member::name).collect(Collectors.joining(", ")));
+        "the data of %s is gone, and no quorum has a copy; %s"
+            .formatted(
+                names(lost),
+                left.isEmpty()
+                    ? "restore a backup into a new cluster"
+                    : "keep the volume of %s, which may be newer than any backup"
+                        .formatted(names(left)));
     return Optional.of(new Stall("DataLost", why, Optional.empty()));
+  }
+
+  private static String names(List<Member> members) {
+    return members.stream().map(Member::name).collect(Collectors.joining(", "));
   }
 
   private static Optional<Stall> ofMembers(Situation s) {

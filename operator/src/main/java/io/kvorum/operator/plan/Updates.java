@@ -14,24 +14,40 @@ final class Updates {
 
   private Updates() {}
 
-  /// A member that Kubernetes has no room for holds up no update of those that run. With fewer than
-  /// three voters a restart would stop the store, so it waits all the same.
+  /// A member that Kubernetes has no room for holds up no update of those that run. It is removed
+  /// first, or it would take the room of a voter that restarts. With fewer than three voters a
+  /// restart would stop the store, so the update waits all the same.
   static Optional<Step> renewBeforeGrowth(Situation s) {
-    boolean refused =
-        s.observed().refused().steps().keySet().stream()
-            .anyMatch(step -> step instanceof Step.CreateVolume || step instanceof Step.CreatePod);
-    boolean unschedulable =
-        s.learners().stream()
-            .anyMatch(seat ->
-                seat.member() != null
-                    && seat.member().pod() instanceof PodState.Present pod
-                    && pod.trouble() == PodState.Trouble.UNSCHEDULABLE);
+    List<Seat> learners = s.learners().stream().filter(seat -> seat.member() != null).toList();
+    boolean noRoom =
+        learners.stream().anyMatch(Updates::isUnschedulable)
+            || s.observed().refused().steps().keySet().stream()
+                .anyMatch(
+                    step -> step instanceof Step.CreateVolume || step instanceof Step.CreatePod);
     boolean underWay = s.operation().filter(o -> o.kind() == Kind.UPDATE_MEMBER).isPresent();
     boolean safe =
-        s.voters().size() > 2 && s.wellVoters() == s.voters().size() && s.leaving().isEmpty();
-    return safe && (refused || unschedulable || underWay)
-        ? renew(s).filter(step -> !(step instanceof Step.Wait) && s.objection(step).isEmpty())
-        : Optional.empty();
+        s.voters().size() > 2
+            && s.wellVoters() == s.voters().size()
+            && s.leaving().isEmpty()
+            && learners.stream().noneMatch(Seat::well);
+    if (!safe || !(noRoom || underWay)) {
+      return Optional.empty();
+    }
+    return renew(s)
+        .filter(step -> !(step instanceof Step.Wait) && s.objection(step).isEmpty())
+        .map(step ->
+            learners.isEmpty() || step instanceof Step.SaveLatches
+                ? step
+                : new Step.RemoveMember(
+                    learners.getFirst().name(),
+                    learners.getFirst().listed().id(),
+                    "it has no room, and the voters are updated first"));
+  }
+
+  private static boolean isUnschedulable(Seat seat) {
+    return seat.member() != null
+        && seat.member().pod() instanceof PodState.Present pod
+        && pod.trouble() == PodState.Trouble.UNSCHEDULABLE;
   }
 
   static Optional<Step> renew(Situation s) {

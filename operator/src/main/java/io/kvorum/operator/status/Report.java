@@ -17,6 +17,7 @@ import io.kvorum.operator.plan.MemberRecord;
 import io.kvorum.operator.plan.Observed;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.Reading;
+import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Stall;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
@@ -58,8 +59,8 @@ public final class Report {
   /// The time for a Pod to end, and for the next to start.
   private static final Duration RESTART_LIMIT = Duration.ofMinutes(2);
 
-  /// No start or election takes so long.
-  private static final Duration QUORUM_LIMIT = Duration.ofMinutes(5);
+  /// No start, election or growth of a volume takes so long.
+  private static final Duration PROGRESS_LIMIT = Duration.ofMinutes(5);
 
   /// Troubles that no waiting mends.
   private static final Set<String> STALLING =
@@ -149,11 +150,14 @@ public final class Report {
         acceptedPod());
   }
 
-  /// The wanted Pod counts as accepted once there is one, and nothing stands against the next.
+  /// The wanted Pod counts as accepted once a member answers from one, and nothing stands against
+  /// the next.
   private @Nullable String acceptedPod() {
-    long pods =
-        observed.members().stream().filter(m -> m.pod() instanceof PodState.Present).count();
-    if (observed.refused().pod().isEmpty() && pods > behind().size()) {
+    boolean runs =
+        observed.members().stream()
+            .anyMatch(
+                m -> m.answers() && (hasTemplate(m, Scheme.HTTP) || hasTemplate(m, Scheme.HTTPS)));
+    if (observed.refused().pod().isEmpty() && runs) {
       return settings.podText();
     }
     return previous == null ? null : previous.acceptedPod();
@@ -403,7 +407,7 @@ public final class Report {
         .map(member ->
             new Trouble(
                 "VolumeGrows",
-                "PersistentVolumeClaim %s has not grown yet; kubectl describe pvc %1$s tells why"
+                "PersistentVolumeClaim %s has not grown yet; kubectl describe pvc %1$s tells why, and whether its Pod must be deleted"
                     .formatted(member.name())));
   }
 
@@ -444,7 +448,8 @@ public final class Report {
         .or(this::lockedOut)
         .or(() -> troubles().filter(trouble -> STALLING.contains(trouble.reason())).findFirst())
         .or(() -> Stall.of(settings.desired(), observed).map(this::trouble))
-        .or(this::longWithoutQuorum);
+        .or(this::longWithoutQuorum)
+        .or(() -> volumeGrows().filter(_ -> hasLasted("Ready", "True")));
   }
 
   private Trouble trouble(Stall found) {
@@ -467,7 +472,7 @@ public final class Report {
             reason,
             "no quorum has answered for more than %d minutes: %s"
                 .formatted(
-                    QUORUM_LIMIT.toMinutes(),
+                    PROGRESS_LIMIT.toMinutes(),
                     troubles().findFirst().map(Trouble::message).orElse(doing))));
   }
 
@@ -479,7 +484,7 @@ public final class Report {
         && condition.getLastTransitionTime() != null
         && observed
             .now()
-            .isAfter(Instant.parse(condition.getLastTransitionTime()).plus(QUORUM_LIMIT));
+            .isAfter(Instant.parse(condition.getLastTransitionTime()).plus(PROGRESS_LIMIT));
   }
 
   /// A member of Kvorum that finds its own data wrong ends, and its alarm stops nobody else.
@@ -809,16 +814,18 @@ public final class Report {
         : isNot("MembersUpToDate", "Waiting", pods + " wait for spec.maintenanceWindows");
   }
 
-  /// The members whose Pods are of an earlier template.
+  /// The members whose Pods are of an earlier template, or still take plaintext from peers.
   private List<String> behind() {
-    var templates = settings.desired().templates();
     return observed.members().stream()
-        .filter(member ->
-            member.pod() instanceof PodState.Present pod
-                && !pod.template().equals(templates.http())
-                && !pod.template().equals(templates.https()))
+        .filter(member -> member.pod() instanceof PodState.Present)
+        .filter(member -> !hasTemplate(member, settings.desired().peerScheme()))
         .map(Member::name)
         .toList();
+  }
+
+  private boolean hasTemplate(Member member, Scheme peerScheme) {
+    return member.pod() instanceof PodState.Present pod
+        && pod.template().equals(settings.desired().templates().of(peerScheme));
   }
 
   private Condition clusterId() {

@@ -165,10 +165,11 @@ final class FaultyWorld {
     settle(_ -> !world.now.isBefore(end));
   }
 
-  /// Every Pod is evicted, also while the cluster can't grow. Three voters keep their quorum.
+  /// Every Pod is evicted, also while the cluster can't grow, unless two are left of more. Three
+  /// voters keep their quorum.
   private void drain() {
     int voters = world.desired.replicas();
-    if (random.nextBoolean()) {
+    if (voters != 2 && random.nextBoolean()) {
       fillQuota();
       world.scale(5);
       runFor(Duration.ofSeconds(random.nextInt(1, 200)));
@@ -227,6 +228,7 @@ final class FaultyWorld {
       Observed observed = world.observe();
       Step step = planner.apply(world.desired, observed);
       status.judge(observed, step);
+      discardDamaged();
       last = step;
       boolean refused = !perform(step, world.kubernetes.latchesVersion);
       if (settled.test(step)) {
@@ -238,6 +240,18 @@ final class FaultyWorld {
     throw new AssertionError(
         "not as desired after %s; last step: %s; list: %s; seen: %s"
             .formatted(world.now, last, world.store.entries(), world.observe()));
+  }
+
+  /// Only the owner can know that data is damaged which a new template can't read. Called by the
+  /// status, they delete Pod and claim.
+  private void discardDamaged() {
+    world.kubernetes.volumes.forEach((name, volume) -> {
+      Pod pod = world.kubernetes.pods.get(name);
+      if (volume.damaged && pod != null && status.callsFor(name)) {
+        volume.terminating = true;
+        pod.terminating = true;
+      }
+    });
   }
 
   /// A cluster that is as desired costs no writes.

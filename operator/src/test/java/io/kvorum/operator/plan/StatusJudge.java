@@ -60,6 +60,14 @@ final class StatusJudge {
     noTrouble = true;
   }
 
+  /// Whether the owner is told to look at the member.
+  boolean callsFor(String member) {
+    return Stall.of(world.desired, world.observe())
+        .flatMap(Stall::member)
+        .filter(stalled -> stalled.name().equals(member))
+        .isPresent();
+  }
+
   void requireHealthy() {
     reportNow();
     require(is("Ready") && !is("Degraded") && !is("Stalled"), "not healthy at rest");
@@ -96,7 +104,7 @@ final class StatusJudge {
   private void report(Observed observed, Decision decision) {
     Settings settings = SETTINGS.get(world.desired.replicas());
     // The world's templates are mere names.
-    String template = settings.desired().templates().http();
+    String template = settings.desired().templates().https();
     Observed seen =
         Careless.withPods(
             reported.apply(observed),

@@ -71,7 +71,7 @@ final class MemberFlags {
           MEMBER,
           PEER_URLS,
           "http://localhost:2380",
-          "URLs to listen on for other members. An address may stand with both http and https while members change to TLS.");
+          "URLs to listen on for other members. An address may stand with both http and https while members change to TLS; it then asks plaintext callers for no certificate.");
   static final Flag<List<Url>> LISTEN_CLIENT_URLS =
       works(
           "listen-client-urls",

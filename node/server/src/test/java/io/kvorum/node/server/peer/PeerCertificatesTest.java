@@ -86,7 +86,8 @@ final class PeerCertificatesTest {
     }
   }
 
-  /// The context stays one and the same, as it does for a moment behind a revocation.
+  /// The context stays one and the same, as it does for a moment behind a revocation. That the port
+  /// takes plaintext, too, excuses no certificate.
   private static Server server(AcceptingTls tls) throws Exception {
     var service =
         new PeerGrpc.PeerImplBase() {
@@ -98,7 +99,7 @@ final class PeerCertificatesTest {
         };
     return NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
         .sslContext(tls.context())
-        .addTransportFilter(new PeerCertificates(tls, false))
+        .addTransportFilter(new PeerCertificates(tls, true))
         .addService(
             ServerInterceptors.intercept(
                 service, new PeerGate(1, new MemberId(1), _ -> false, _ -> true)))
