@@ -25,17 +25,17 @@ public final class Copies {
     return s.listKnown() && others >= Situation.quorum(s.voters().size());
   }
 
-  /// Before the cluster is formed nobody has written anything; a first member that runs may have
-  /// formed it a moment ago.
+  /// Before the cluster is formed nobody has written anything; a first member that has run may have
+  /// formed it while nobody looked.
   private static boolean mayHoldData(Situation s, String member) {
     return s.latches().bootstrapped()
         || s.wasFormedBefore()
         || s.observed().members().stream()
-            .anyMatch(m -> m.name().equals(member) && (m.answers() || isReady(m)));
+            .anyMatch(m -> m.name().equals(member) && (m.answers() || hasRun(m)));
   }
 
-  private static boolean isReady(Member member) {
-    return member.pod() instanceof PodState.Present pod && pod.ready();
+  private static boolean hasRun(Member member) {
+    return member.pod() instanceof PodState.Present pod && pod.life() == PodState.Life.RUNNING;
   }
 
   /// The step that takes a member's Pod. Its volume goes with it once the claim is deleted; what is

@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan;
 
 import io.kvorum.operator.plan.MemberRecord.Phase;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,10 @@ final class Records {
       return Stream.of(
           new Step.SaveLatches(s.formed(s.observed().clusterId()), "the cluster has an ID"));
     }
-    return s.observed().members().stream().flatMap(member -> remember(s, member));
+    // The end of an outage is first: the next one must not count from its beginning.
+    return s.observed().members().stream()
+        .sorted(Comparator.comparing(m -> m.record().outage() == null || !m.seesLeader()))
+        .flatMap(member -> remember(s, member));
   }
 
   private static Stream<Step> remember(Situation s, Member member) {

@@ -279,6 +279,7 @@ final class FaultyWorld {
     }
     if (random.nextInt(10) == 0) {
       zombie = new Decided(step, seen.version());
+      world.loseLastLook();
       return;
     }
     perform(step, seen.version());
