@@ -90,7 +90,7 @@ public final class Actor {
       case Step.ApplySupport support -> apply(settings, support);
       case Step.Inherit _ -> ownership.inherit(settings);
       case Step.CreateRecord create -> create(settings, ClusterObjects.record(settings, create));
-      case Step.SaveRecord save -> save(namespace, save);
+      case Step.SaveRecord save -> save(namespace, sight, save);
       case Step.DeleteRecord(var name, var _) ->
           delete(client.resources(StoreMember.class).inNamespace(namespace).withName(name));
       case Step.CreateVolume(var name, var bytes, var scheme, var _) ->
@@ -190,13 +190,20 @@ public final class Actor {
         : onStore(sight, null, endpoint -> stores.addLearner(endpoint, add.peerUrl()));
   }
 
-  private Outcome save(String namespace, Step.SaveRecord save) {
+  /// By its version: a record may have changed and changed back, and a late write would date an
+  /// outage from before the member's recovery.
+  private Outcome save(String namespace, Sight sight, Step.SaveRecord save) {
     StoreMember there =
         client.resources(StoreMember.class).inNamespace(namespace).withName(save.member()).get();
     if (there == null) {
       return new Outcome.NotMade("the record of " + save.member() + " is gone");
     }
-    if (!StatusText.record(there).equals(save.before())) {
+    StoreMember seen = sight.records().get(save.member());
+    if (seen == null
+        || !there
+            .getMetadata()
+            .getResourceVersion()
+            .equals(seen.getMetadata().getResourceVersion())) {
       return new Outcome.NotMade("the record of " + save.member() + " is another by now");
     }
     if (!save.record().peerUrl().equals(save.before().peerUrl())) {

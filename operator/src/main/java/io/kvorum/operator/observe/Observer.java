@@ -123,7 +123,7 @@ public final class Observer {
                     ? trial.refusal(settings, settings.desired(), pods.values(), now)
                     : encryption.refusal(),
                 refused));
-    return new Sight(observed, details(pods, statuses, now), endpoints, encryption);
+    return new Sight(observed, details(pods, statuses, now), endpoints, records, encryption);
   }
 
   private Map<String, Pod> pods(Settings settings) {

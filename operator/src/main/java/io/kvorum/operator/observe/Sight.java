@@ -1,5 +1,6 @@
 package io.kvorum.operator.observe;
 
+import io.kvorum.crds.StoreMember;
 import io.kvorum.operator.plan.Observed;
 import io.kvorum.operator.store.Endpoint;
 import io.kvorum.operator.tls.Encryption;
@@ -7,12 +8,13 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
-/// One look at a cluster: what the planner decides on, what only the status shows, and where
-/// members answer.
+/// One look at a cluster: what the planner decides on, what only the status shows, where members
+/// answer, and the records as they were read.
 public record Sight(
     Observed observed,
     Map<String, Details> details,
     Map<String, Endpoint> endpoints,
+    Map<String, StoreMember> records,
     Encryption encryption) {
 
   /// What the status shows of a member besides. `trouble` is why its Pod does not run, in

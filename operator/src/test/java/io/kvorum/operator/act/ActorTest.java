@@ -67,6 +67,9 @@ final class ActorTest {
               Observed.Refused.NOTHING),
           Map.of(),
           Map.of(),
+          Map.of(
+              "demo-2",
+              Serialization.unmarshal("metadata: {resourceVersion: '1'}", StoreMember.class)),
           Encryption.NONE);
 
   private static final Step.CreatePod CREATE_POD =
@@ -168,9 +171,8 @@ final class ActorTest {
                 """
                 apiVersion: kvorum.io/v1alpha1
                 kind: StoreMember
-                metadata: {name: demo-2, namespace: default}
+                metadata: {name: demo-2, namespace: default, resourceVersion: "3"}
                 spec: {serial: 2, peerURL: "http://demo-2:2380"}
-                status: {phase: Learner, memberID: id2}
                 """,
                 StoreMember.class))
         .always();

@@ -279,7 +279,6 @@ final class FaultyWorld {
     }
     if (random.nextInt(10) == 0) {
       zombie = new Decided(step, seen.version());
-      world.loseLastLook();
       return;
     }
     perform(step, seen.version());

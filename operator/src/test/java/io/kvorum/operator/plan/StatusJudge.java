@@ -112,7 +112,7 @@ final class StatusJudge {
     status =
         Report.of(
             settings,
-            new Sight(seen, Map.of(), Map.of(), Encryption.NONE),
+            new Sight(seen, Map.of(), Map.of(), Map.of(), Encryption.NONE),
             new Report.Taken(decision.step(), decision.objections(), ""),
             1L,
             status);

@@ -42,10 +42,6 @@ final class World {
 
   private final Refusals refusals = new Refusals();
   private final Map<String, Instant> silentSince = new HashMap<>();
-
-  /// Who answered again at the last look, and since when they had been silent.
-  private final Map<String, Instant> recovered = new HashMap<>();
-
   private int lastVoters;
   private Instant lastLook = Instant.EPOCH;
   Desired desired;
@@ -355,19 +351,11 @@ final class World {
     }
     lastLook = now;
     List<String> running = runningVoters(Duration.ZERO);
-    recovered.clear();
-    running.stream()
-        .filter(silentSince::containsKey)
-        .forEach(id -> recovered.put(id, silentSince.remove(id)));
+    silentSince.keySet().removeAll(running);
     store.voters().stream()
         .map(FakeStore.Entry::id)
         .filter(id -> !running.contains(id))
         .forEach(id -> silentSince.putIfAbsent(id, now));
-  }
-
-  /// The operator that looked last stops before it can write down who had recovered.
-  void loseLastLook() {
-    silentSince.putAll(recovered);
   }
 
   /// A member that may come back is given up only after it was waited for, and when somebody else
@@ -657,9 +645,10 @@ final class World {
     kubernetes.latchesVersion++;
   }
 
+  @SuppressWarnings("ReferenceEquality") // The instance stands for the resource version.
   private void save(Step.SaveRecord save) {
     Recorded old = kubernetes.records.get(save.member());
-    if (old == null || !old.record().equals(save.before())) {
+    if (old == null || old.record() != save.before()) {
       throw new FakeStore.Refused("409 Conflict");
     }
     Volume volume = kubernetes.volumes.get(save.member());

@@ -106,7 +106,7 @@ final class ReportTest {
     var status =
         Report.of(
             SETTINGS,
-            new Sight(observed, Map.of(), Map.of(), Encryption.NONE),
+            new Sight(observed, Map.of(), Map.of(), Map.of(), Encryption.NONE),
             new Report.Taken(new Step.Wait("demo-2 starts as a learner"), List.of(), ""),
             1L,
             null);
