@@ -16,7 +16,10 @@ public sealed interface Step {
   /// Whether it is taken only while the cluster's status is the one that it was decided on: a late
   /// step could take the last copy, count on a successor that is gone, or bring an old name back.
   default boolean mustBeFresh() {
-    return copyTaken().isPresent() || this instanceof RemoveMember || this instanceof CreateRecord;
+    return copyTaken().isPresent()
+        || this instanceof RemoveMember
+        || this instanceof CreateRecord
+        || this instanceof CreateVolume;
   }
 
   /// An object around the members.

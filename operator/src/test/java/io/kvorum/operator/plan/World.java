@@ -359,7 +359,8 @@ final class World {
   }
 
   /// A member that may come back is given up only after it was waited for, and when somebody else
-  /// has a node, unless its own container runs and fails.
+  /// has started on a node that Kubernetes takes for ready, unless its own container runs and
+  /// fails.
   private void checkPatience(Step.RemoveMember remove) {
     boolean surplus = store.voters().size() > Math.max(1, desired.replicas());
     Volume volume = volumeOf(remove.id());
@@ -380,7 +381,8 @@ final class World {
                 || kubernetes.pods.entrySet().stream()
                     .anyMatch(named ->
                         store.byUrl(url(named.getKey())).isEmpty()
-                            && kubernetes.nodeAlive(named.getValue())))
+                            && named.getValue().mounted
+                            && kubernetes.node(named.getValue(), now) == PodState.NodeState.READY))
         .as("another has a node before %s", remove)
         .isTrue();
   }
