@@ -160,7 +160,7 @@ public final class Planner {
   private static boolean grows(Situation s) {
     return !s.latches().bootstrapped()
         || s.voters().size() == 2
-        || s.operation().isEmpty()
+        || (s.operation().isEmpty() && s.learners().isEmpty())
         || s.operationIsYoungerThan(JOINS_WITHIN)
         || s.learners().stream().anyMatch(Seat::well);
   }
