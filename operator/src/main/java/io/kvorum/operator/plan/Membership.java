@@ -153,13 +153,14 @@ final class Membership {
         && !pod.terminating();
   }
 
-  /// Whether a successor's empty volume may tie it to a node that is lost: another one tries anew.
+  /// Whether a successor's empty volume ties it to a node that is lost, or can't be mounted:
+  /// another one tries anew.
   private static boolean isStranded(Situation s, Latches.Operation replacement) {
     Member successor = s.member(replacement.target());
     return successor != null
         && successor.pod() instanceof PodState.Present pod
         && switch (pod.node()) {
-          case READY -> false;
+          case READY -> pod.trouble() == PodState.Trouble.STUCK;
           case NOT_READY, GONE -> true;
           case UNBOUND ->
               s.observed().now().isAfter(replacement.startedAt().plus(LEARNER_START_LIMIT));

@@ -276,6 +276,8 @@ final class FaultyWorld {
     Step step = planner.apply(world.desired, observed);
     if (observed.equals(fresh)) {
       status.judge(fresh, step);
+    } else {
+      world.missRecoveries();
     }
     if (random.nextInt(10) == 0) {
       zombie = new Decided(step, seen.version());

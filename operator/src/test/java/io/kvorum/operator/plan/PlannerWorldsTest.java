@@ -28,7 +28,7 @@ final class PlannerWorldsTest {
 
   /// Each of these once found a defect, beyond the seeds that always run.
   @ParameterizedTest
-  @ValueSource(ints = {10_698, 12_943, 63_888, 78_787})
+  @ValueSource(ints = {10_698, 12_943, 63_888, 78_787, 83_901})
   void rareWorld_converges(int seed) {
     new FaultyWorld(new SplittableRandom(seed), PlannerWorldsTest::sound, o -> o).run();
   }

@@ -42,6 +42,10 @@ final class World {
 
   private final Refusals refusals = new Refusals();
   private final Map<String, Instant> silentSince = new HashMap<>();
+
+  /// Who answered again at the last look, and since when they had been silent.
+  private final Map<String, Instant> recovered = new HashMap<>();
+
   private int lastVoters;
   private Instant lastLook = Instant.EPOCH;
   Desired desired;
@@ -351,11 +355,19 @@ final class World {
     }
     lastLook = now;
     List<String> running = runningVoters(Duration.ZERO);
-    silentSince.keySet().removeAll(running);
+    recovered.clear();
+    running.stream()
+        .filter(silentSince::containsKey)
+        .forEach(id -> recovered.put(id, silentSince.remove(id)));
     store.voters().stream()
         .map(FakeStore.Entry::id)
         .filter(id -> !running.contains(id))
         .forEach(id -> silentSince.putIfAbsent(id, now));
+  }
+
+  /// The operator could not write down who had recovered at the last look: its caches were behind.
+  void missRecoveries() {
+    silentSince.putAll(recovered);
   }
 
   /// A member that may come back is given up only after it was waited for, and when somebody else
