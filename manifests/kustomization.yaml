@@ -2,7 +2,7 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - namespace.yaml
-  - crds/storeclusters.kvorum.io.yaml
-  - crds/storemembers.kvorum.io.yaml
+  - charts/kvorum/files/crds/storeclusters.kvorum.io.yaml
+  - charts/kvorum/files/crds/storemembers.kvorum.io.yaml
   - rbac.yaml
   - operator.yaml

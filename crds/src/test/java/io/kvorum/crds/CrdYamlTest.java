@@ -20,11 +20,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// The YAML in `manifests/crds` is what the types say. `-Dgolden=rewrite` writes it anew.
+/// The YAML of the CRDs in the chart is what the types say. `-Dgolden=rewrite` writes it anew.
 final class CrdYamlTest {
 
   private static final Path FOLDER =
-      Path.of(System.getProperty("kvorum.root"), "manifests", "crds");
+      Path.of(System.getProperty("kvorum.root"), "manifests/charts/kvorum/files/crds");
 
   private static final CRDPostProcessor COMPLETION =
       new CRDPostProcessor() {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 final class DefinitionsTest {
 
   private static final Path SHIPPED =
-      Path.of(System.getProperty("kvorum.root"), "manifests", "crds");
+      Path.of(System.getProperty("kvorum.root"), "manifests/charts/kvorum/files/crds");
 
   private static final YAMLMapper YAML = new YAMLMapper();
 
