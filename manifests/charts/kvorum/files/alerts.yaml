@@ -1,0 +1,393 @@
+# Kvorum's alerts, as a rule file of Prometheus. docs/run/monitoring.md says how to load them.
+#
+# Every series of a cluster has the labels `namespace` and `name`; those of members have `pod` besides.
+# `name!=""` leaves out other etcd servers, such as that of Kubernetes itself.
+# `kvorum_cluster_in_service` is 0 while a cluster forms, sleeps or is paused: it raises no critical alert then.
+groups:
+  - name: kvorum-clusters
+    rules:
+      # The operator counts, so this also fires when no Pod is left to scrape.
+      - alert: KvorumNoQuorum
+        expr: |
+          max by (namespace, name) (kvorum_cluster_voters{state="ready"})
+          < max by (namespace, name) (kvorum_cluster_quorum)
+          unless on (namespace, name) kvorum_cluster_in_service == 0
+          unless on (namespace, name) kvorum_cluster_condition{type="QuorumHealthy", status="Unknown"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The cluster has no quorum.
+          description: '{{ $labels.namespace }}/{{ $labels.name }} answers no reads and no writes. Voters that are ready: {{ $value }}.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumnoquorum
+
+      - alert: KvorumWritesRefused
+        expr: |
+          max by (namespace, name, reason) (kvorum_cluster_condition{type="Available", reason=~"NoSpace|Corrupt"})
+          unless on (namespace, name) kvorum_cluster_in_service == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The cluster refuses writes.
+          description: '{{ $labels.namespace }}/{{ $labels.name }} has the alarm {{ $labels.reason }} and refuses writes.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumwritesrefused
+
+      - alert: KvorumMemberMissing
+        expr: |
+          max by (namespace, name) (kvorum_cluster_voters{state=~"wanted|listed"})
+          - max by (namespace, name) (kvorum_cluster_voters{state="ready"}) > 0
+          unless on (namespace, name) kvorum_cluster_in_service == 0
+          unless on (namespace, name) kvorum_cluster_condition{type="QuorumHealthy", status="Unknown"}
+        for: 20m
+        labels: {severity: warning}
+        annotations:
+          summary: A member is missing.
+          description: '{{ $labels.namespace }}/{{ $labels.name }} has lacked members for 20 minutes. Voters that are missing: {{ $value }}.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorummembermissing
+
+      - alert: KvorumClusterStalled
+        expr: |
+          max by (namespace, name) (kvorum_cluster_condition{type="Stalled", status="True"})
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The operator cannot go on without a person.
+          description: '{{ $labels.namespace }}/{{ $labels.name }} is stalled. The message of its condition Stalled says what to do.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumclusterstalled
+
+      - alert: KvorumOperationStuck
+        expr: |
+          max by (namespace, name, kind) (kvorum_cluster_operation_seconds) > 1800
+          unless on (namespace, name) kvorum_cluster_paused == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: An operation does not end.
+          description: '{{ $labels.kind }} has been under way in {{ $labels.namespace }}/{{ $labels.name }} for {{ $value | humanizeDuration }}.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumoperationstuck
+
+      - alert: KvorumClusterPaused
+        expr: |
+          max by (namespace, name) (kvorum_cluster_paused) == 1
+        for: 1d
+        labels: {severity: info}
+        annotations:
+          summary: The cluster has been paused for a day.
+          description: '{{ $labels.namespace }}/{{ $labels.name }} gets no repairs, no new certificates and no critical alerts while it is paused.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumclusterpaused
+
+      - alert: KvorumOneZoneHoldsQuorum
+        expr: |
+          max by (namespace, name) (kvorum_cluster_condition{type="SurvivesZoneLoss", status="False"})
+          and on (namespace, name) kvorum_cluster_voters{state="wanted"} >= 3
+        for: 1h
+        labels: {severity: info}
+        annotations:
+          summary: The cluster would not survive the loss of a zone.
+          description: 'One zone has so many voters of {{ $labels.namespace }}/{{ $labels.name }} that the others are no quorum.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumonezoneholdsquorum
+
+      - alert: KvorumCertificateExpiring
+        expr: |
+          min by (namespace, name, plane) (kvorum_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A certificate of the members expires soon.
+          description: 'The {{ $labels.plane }} certificate of {{ $labels.namespace }}/{{ $labels.name }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumcertificateexpiring
+
+      - alert: KvorumCertificateExpiring
+        expr: |
+          min by (namespace, name, plane) (kvorum_certificate_expiry_timestamp_seconds) - time() < 2 * 86400
+          unless on (namespace, name) kvorum_cluster_in_service == 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: A certificate of the members expires soon.
+          description: 'The {{ $labels.plane }} certificate of {{ $labels.namespace }}/{{ $labels.name }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumcertificateexpiring
+
+  - name: kvorum-operator
+    rules:
+      - alert: KvorumOperatorDown
+        expr: |
+          absent(kvorum_operator_leader == 1)
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: No operator is at work.
+          description: 'No Kvorum operator leads, or Prometheus does not scrape it. Clusters serve on, but nobody repairs them.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumoperatordown
+
+      - alert: KvorumOperatorFailing
+        expr: |
+          sum by (namespace, name) (rate(kvorum_operator_reconcile_duration_seconds_count{result="success"}[5m])) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The operator fails at a cluster.
+          description: 'No reconciliation of {{ $labels.namespace }}/{{ $labels.name }} has succeeded for 10 minutes. Its status is old.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumoperatorfailing
+
+  - name: kvorum-members
+    rules:
+      # The members say it themselves, so this also fires while the operator is down.
+      - alert: KvorumNoLeader
+        expr: |
+          max by (namespace, name) (etcd_server_has_leader{name!=""}) == 0
+          unless on (namespace, name) kvorum_cluster_in_service == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: No member has a leader.
+          description: 'No member of {{ $labels.namespace }}/{{ $labels.name }} knows a leader.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumnoleader
+
+      - alert: KvorumMemberCutOff
+        expr: |
+          max by (namespace, name, pod) (etcd_server_has_leader{name!=""}) == 0
+          and on (namespace, name) etcd_server_has_leader == 1
+          unless on (namespace, name) kvorum_cluster_in_service == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A member does not reach the leader.
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} knows no leader, while other members do.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorummembercutoff
+
+      # An operation moves the leader on purpose. One between two scrapes shows in the counter only.
+      - alert: KvorumFrequentLeaderChanges
+        expr: |
+          max by (namespace, name) (increase(etcd_server_leader_changes_seen_total{name!=""}[15m])) >= 4
+          unless on (namespace, name) max_over_time(kvorum_cluster_operation_seconds[20m])
+          unless on (namespace, name) increase(kvorum_operator_operations_total[20m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The leader changes often.
+          description: '{{ $labels.namespace }}/{{ $labels.name }} has changed its leader {{ $value | printf "%.0f" }} times in 15 minutes.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumfrequentleaderchanges
+
+      # Only unary calls count, for a watch always ends with an error; and only above one call a second.
+      - alert: KvorumRequestsFailing
+        expr: |
+          sum by (namespace, name) (rate(grpc_server_handled_total{
+            name!="", grpc_type="unary", grpc_service=~"etcdserverpb.+",
+            grpc_code=~"Unknown|Internal|Unavailable|DataLoss|DeadlineExceeded"}[5m]))
+          /
+          (sum by (namespace, name) (rate(grpc_server_handled_total{
+            name!="", grpc_type="unary", grpc_service=~"etcdserverpb.+"}[5m])) > 1)
+          > 0.01
+          unless on (namespace, name) kvorum_cluster_in_service == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Requests of clients fail.
+          description: '{{ $value | humanizePercentage }} of the requests to {{ $labels.namespace }}/{{ $labels.name }} fail.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumrequestsfailing
+
+      - alert: KvorumRequestsFailing
+        expr: |
+          sum by (namespace, name) (rate(grpc_server_handled_total{
+            name!="", grpc_type="unary", grpc_service=~"etcdserverpb.+",
+            grpc_code=~"Unknown|Internal|Unavailable|DataLoss|DeadlineExceeded"}[5m]))
+          /
+          (sum by (namespace, name) (rate(grpc_server_handled_total{
+            name!="", grpc_type="unary", grpc_service=~"etcdserverpb.+"}[5m])) > 1)
+          > 0.05
+          unless on (namespace, name) kvorum_cluster_in_service == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Requests of clients fail.
+          description: '{{ $value | humanizePercentage }} of the requests to {{ $labels.namespace }}/{{ $labels.name }} fail.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumrequestsfailing
+
+      - alert: KvorumOverloaded
+        expr: |
+          sum by (namespace, name) (rate(grpc_server_handled_total{
+            name!="", grpc_type="unary", grpc_service=~"etcdserverpb.+", grpc_code="ResourceExhausted"}[5m])) > 0.1
+          unless on (namespace, name) kvorum_cluster_condition{type="Available", reason="NoSpace"}
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The cluster turns requests away.
+          description: '{{ $labels.namespace }}/{{ $labels.name }} refuses {{ $value | printf "%.1f" }} requests a second as too many or too large.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumoverloaded
+
+      # One election fails some, too. They have left the window before the alert fires.
+      - alert: KvorumProposalsFailing
+        expr: |
+          sum by (namespace, name, pod) (increase(etcd_server_proposals_failed_total{name!=""}[10m])) > 5
+          unless on (namespace, name) kvorum_cluster_in_service == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Writes fail again and again.
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} could not get {{ $value | printf "%.0f" }} writes agreed in 10 minutes.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumproposalsfailing
+
+      - alert: KvorumReadsSlow
+        expr: |
+          histogram_quantile(0.99, sum by (namespace, name, pod, le) (
+            rate(etcd_server_range_duration_seconds_bucket{name!="", success="true"}[5m])
+          )) > 0.15
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Reads are slow.
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} needs {{ $value | humanizeDuration }} for a read (99th percentile).'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumreadsslow
+
+      - alert: KvorumWritesSlow
+        expr: |
+          histogram_quantile(0.99, sum by (namespace, name, pod, le) (
+            rate(kvorum_write_duration_seconds_bucket{name!=""}[5m])
+          )) > 0.15
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Writes are slow.
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} needs {{ $value | humanizeDuration }} for a write (99th percentile).'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumwritesslow
+
+      - alert: KvorumFsyncSlow
+        expr: |
+          histogram_quantile(0.99, sum by (namespace, name, pod, le) (
+            rate(etcd_disk_wal_fsync_duration_seconds_bucket{name!=""}[5m])
+          )) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The disk of a member is slow.
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} needs {{ $value | humanizeDuration }} to sync its log (99th percentile).'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumfsyncslow
+
+      - alert: KvorumFsyncSlow
+        expr: |
+          histogram_quantile(0.99, sum by (namespace, name, pod, le) (
+            rate(etcd_disk_wal_fsync_duration_seconds_bucket{name!=""}[5m])
+          )) > 1
+          unless on (namespace, name) kvorum_cluster_in_service == 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: The disk of a member is slow.
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} needs {{ $value | humanizeDuration }} to sync its log (99th percentile).'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumfsyncslow
+
+      - alert: KvorumApplySlow
+        expr: |
+          histogram_quantile(0.99, sum by (namespace, name, pod, le) (
+            rate(etcd_disk_backend_commit_duration_seconds_bucket{name!=""}[5m])
+          )) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: A member applies writes slowly.
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} needs {{ $value | humanizeDuration }} to apply a batch to its database (99th percentile).'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumapplyslow
+
+      - alert: KvorumPeersSlow
+        expr: |
+          histogram_quantile(0.99, sum by (namespace, name, pod, le) (
+            rate(etcd_network_peer_round_trip_time_seconds_bucket{name!=""}[5m])
+          )) > 0.15
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Members reach each other slowly.
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} waits {{ $value | humanizeDuration }} for answers of other members (99th percentile).'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumpeersslow
+
+  - name: kvorum-space
+    rules:
+      # The quota counts the size in use, not the size of the files.
+      - alert: KvorumQuotaNearlyFull
+        expr: |
+          max by (namespace, name) (
+            etcd_mvcc_db_total_size_in_use_in_bytes{name!=""} / (etcd_server_quota_backend_bytes > 0)
+          ) > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The store is near its quota.
+          description: '{{ $labels.namespace }}/{{ $labels.name }} uses {{ $value | humanizePercentage }} of its quota. At 100% it refuses writes.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumquotanearlyfull
+
+      - alert: KvorumQuotaNearlyFull
+        expr: |
+          max by (namespace, name) (
+            etcd_mvcc_db_total_size_in_use_in_bytes{name!=""} / (etcd_server_quota_backend_bytes > 0)
+          ) > 0.95
+          unless on (namespace, name) kvorum_cluster_in_service == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The store is near its quota.
+          description: '{{ $labels.namespace }}/{{ $labels.name }} uses {{ $value | humanizePercentage }} of its quota. At 100% it refuses writes.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumquotanearlyfull
+
+      - alert: KvorumStoreGrowingFast
+        expr: |
+          max by (namespace, name) (predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes{name!=""}[4h], 4 * 3600))
+          > min by (namespace, name) (etcd_server_quota_backend_bytes > 0)
+        for: 30m
+        labels: {severity: info}
+        annotations:
+          summary: The store grows fast.
+          description: '{{ $labels.namespace }}/{{ $labels.name }} reaches its quota within four hours if it goes on growing like this.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumstoregrowingfast
+
+      # The kubelet's figure stands in for a member that reports none: upstream etcd, or one that has stopped.
+      # A member's claim has the name of its Pod.
+      - alert: KvorumVolumeNearlyFull
+        expr: |
+          (
+            min by (namespace, name, pod) (kvorum_volume_available_bytes{name!=""} / kvorum_volume_size_bytes)
+            or on (namespace, pod)
+            min by (namespace, pod) (label_replace(
+              kubelet_volume_stats_available_bytes / kubelet_volume_stats_capacity_bytes,
+              "pod", "$1", "persistentvolumeclaim", "(.+)"
+            ))
+            * on (namespace, pod) group_left (name)
+            group by (namespace, name, pod) (up and on (namespace, name) kvorum_cluster_quorum)
+          ) < 0.2
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The volume of a member is nearly full.
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value | humanizePercentage }} of its volume free. With a full volume it stops.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumvolumenearlyfull
+
+      - alert: KvorumVolumeNearlyFull
+        expr: |
+          (
+            min by (namespace, name, pod) (kvorum_volume_available_bytes{name!=""} / kvorum_volume_size_bytes)
+            or on (namespace, pod)
+            min by (namespace, pod) (label_replace(
+              kubelet_volume_stats_available_bytes / kubelet_volume_stats_capacity_bytes,
+              "pod", "$1", "persistentvolumeclaim", "(.+)"
+            ))
+            * on (namespace, pod) group_left (name)
+            group by (namespace, name, pod) (up and on (namespace, name) kvorum_cluster_quorum)
+          ) < 0.05
+          unless on (namespace, name) kvorum_cluster_in_service == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The volume of a member is nearly full.
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value | humanizePercentage }} of its volume free. With a full volume it stops.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumvolumenearlyfull
+
+      # A new member fills its volume fast at first, so more than half must be used.
+      - alert: KvorumVolumeFillingUp
+        expr: |
+          min by (namespace, name, pod) (kvorum_volume_available_bytes{name!=""} / kvorum_volume_size_bytes) < 0.5
+          and on (namespace, name, pod) predict_linear(kvorum_volume_available_bytes[6h], 24 * 3600) < 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: The volume of a member will be full within a day.
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value | humanizePercentage }} of its volume free, and will have none within a day at the rate of the last six hours.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumvolumefillingup
