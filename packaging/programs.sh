@@ -27,9 +27,10 @@ node_flags=(
 [[ $OSTYPE != linux-gnu* ]] || node_flags+=(-XX:TrimNativeHeapInterval=10000)
 ctl_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Dio.netty.jfr.enabled=false
   -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
-# Both do little and shall not take the processor from members for their own compilation.
-operator_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx256m)
-localkube_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx512m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote)
+# Both do little and shall not take the processor from members: they compile late and collect seldom.
+operator_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Xmn32m -Xmx256m)
+localkube_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Xmn32m -Xmx512m
+  -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote)
 
 # Becomes the Java program $2 of the folder $1: its main class, JVM flags ended by --, its arguments.
 #
