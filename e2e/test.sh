@@ -6,7 +6,7 @@ tools=(etcd:etcd-server etcdctl:etcd-client kubectl:kubernetes-client curl:curl 
 
 test_usage() {
   cat <<'TEXT'
-Usage: ./kvorum test [--long | --soak] [CLASS ...] [-- MAVEN ARGUMENTS]
+Usage: ./kvorum test [--long | --soak] [--kubernetes [FLAGS]] [CLASS ...] [-- MAVEN ARGUMENTS]
 
 Runs every check and every test, or the test classes named, as `./kvorum test LogCrashTest`. As root on Debian it first
 installs the programs that tests use, such as a real etcd. Elsewhere tests that miss one are left out and counted at the end;
@@ -14,6 +14,14 @@ with CI=true they fail.
 
   --long   more seeds, time and data for the same tests
   --soak   as --long, and random seeds that no run has had before; a failure names its seed
+
+With --kubernetes it runs the operator's scenarios on the Kubernetes of your kubeconfig, not on the embedded one. It installs the
+operator, starts privileged Pods and drains nodes: use a cluster that you can throw away. It needs three nodes for Pods and a default
+StorageClass. The nodes must have or pull the images of `./kvorum images`, busybox:1.37 and quay.io/coreos/etcd:v3.4.23.
+
+  --images PREFIX       where the images were pushed, as registry.example.org/kvorum (default: ghcr.io/kvorum, or preloaded as that)
+  --power-off COMMAND   stops the node whose name is appended, as 'docker kill' for kind; without it no node is lost
+  --power-on COMMAND    starts that node again, as 'docker start'
 TEXT
 }
 
@@ -143,18 +151,41 @@ find_classes() {
   [ -n "$class" ] || fail "there is no test class $1"
 }
 
+# Has the run use the Kubernetes of the kubeconfig, one class at a time; without names, for every scenario.
+choose_kubernetes() {
+  local file context
+  [ "${place[power-off]:+given}" = "${place[power-on]:+given}" ] || fail '--power-off and --power-on go together'
+  context=$(kubectl config current-context 2>&1) && file=$(kubectl get --raw /readyz --request-timeout=20s 2>&1) \
+    || fail "--kubernetes needs kubectl and a cluster that answers; set KUBECONFIG. ${file:-$context}"
+  printf 'kvorum: the tests will use the Kubernetes of the context %s\n' "$context" >&2
+  arguments+=(-Dsuite.kubernetes=true -Dtest.threads=1)
+  for name in "${!place[@]}"; do
+    arguments+=("-Dsuite.$name=${place[$name]}")
+  done
+  [ ${#names[@]} -gt 0 ] || mapfile -t names < <(grep -rlx @Scenario "$root/e2e/suite/src" | sed 's,.*/,,; s,\.java$,,')
+}
+
 run_tests() {
-  local effort=gate names=() classes=() arguments=() modules=() name start status=0
+  local -A place=()
+  local real='' effort=gate names=() classes=() arguments=() modules=() name start status=0
   while [ $# -gt 0 ]; do
     case $1 in
       --long) effort=long ;;
       --soak) effort=soak ;;
+      --kubernetes) real=yes ;;
+      --images | --power-off | --power-on)
+        [ -n "${2:-}" ] || fail "$1 needs a value"
+        place[${1#--}]=$2
+        shift
+        ;;
       --) arguments=("${@:2}"); break ;;
       -*) fail "test knows no $1; ./kvorum test --help lists what it takes" ;;
       *) names+=("$1") ;;
     esac
     shift
   done
+  [ -n "$real" ] || [ ${#place[@]} = 0 ] || fail '--images, --power-off and --power-on are flags of --kubernetes'
+  [ -z "$real" ] || choose_kubernetes
   if [ ${#names[@]} -gt 0 ]; then
     for name in "${names[@]}"; do
       find_classes "${name%%#*}"

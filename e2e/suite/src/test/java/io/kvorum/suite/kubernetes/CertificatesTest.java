@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Certificates come, change and are wrong while a cluster lives.
 @ResourceLock(value = SharedKubernetes.NODES, mode = ResourceAccessMode.READ)
 @ExtendWith(SharedKubernetes.class)
+@Scenario
 final class CertificatesTest {
 
   private static final Duration BOUND = TrialCluster.SETTLES;
@@ -34,13 +35,13 @@ final class CertificatesTest {
       "{\"tls\":{\"peer\":{\"source\":\"Secret\",\"secretRef\":{\"name\":\"%s\"}}}}";
 
   @SuppressWarnings("NullAway.Init") // Started before the first test.
-  private static LocalKubernetes kubernetes;
+  private static Kubernetes kubernetes;
 
   @SuppressWarnings("NullAway.Init") // Made before the first test.
   private static Certificates certificates;
 
   @BeforeAll
-  static void start(LocalKubernetes shared, @TempDir Path folder) throws Exception {
+  static void start(Kubernetes shared, @TempDir Path folder) throws Exception {
     certificates = new Certificates(Files.createDirectory(folder.resolve("certificates")));
     certificates.authority("other");
     kubernetes = shared;
@@ -54,7 +55,7 @@ final class CertificatesTest {
   /// Applies a Secret with a certificate for all members of a cluster, signed by the authority.
   private static void secret(String name, String cluster, String authority) throws Exception {
     String file = name + "-" + authority;
-    certificates.issue(file, authority, "DNS:*.%s-peer.default.svc".formatted(cluster), "30");
+    certificates.issue(file, authority, hosts(cluster), "30");
     secret(
         name,
         Map.of("tls.crt", file + ".crt", "tls.key", file + ".key", "ca.crt", authority + ".crt"));
@@ -73,6 +74,10 @@ final class CertificatesTest {
                 files.entrySet().stream()
                     .map(file -> "\"%s\": %s".formatted(file.getKey(), base64(file.getValue())))
                     .collect(Collectors.joining(", "))));
+  }
+
+  private static String hosts(String cluster) {
+    return "DNS:*.%s-peer.%s.svc".formatted(cluster, kubernetes.namespace());
   }
 
   private static String base64(String file) {
@@ -120,7 +125,7 @@ final class CertificatesTest {
 
   @Test
   void secretForClients_isCorrected_andGetsAnotherAuthority() throws Exception {
-    String hosts = "DNS:*.own-peer.default.svc";
+    String hosts = hosts("own");
     certificates.issue("own", hosts);
     secret("own", Map.of("tls.crt", "own.crt", "tls.key", "own.key"));
     apply(
@@ -152,11 +157,15 @@ final class CertificatesTest {
 
   /// Upstream etcd has to be restarted for another authority.
   @ParameterizedTest
-  @ValueSource(strings = {"version: 0.1.0", "version: v3.4.23, image: {repository: etcd}"})
+  @ValueSource(
+      strings = {
+        "version: 0.1.0",
+        "version: v3.4.23, image: {repository: quay.io/coreos/etcd, command: [etcd]}"
+      })
   void emptyTls_encryptsClients_byAnAuthorityThatCanBeReplaced(String image, @TempDir Path folder)
       throws IOException {
     if (image.contains("etcd")) {
-      Program.needs("etcd");
+      kubernetes.needsUpstreamEtcd();
     }
     form("secure", image + ", replicas: 1, tls: {}");
     assertThat(version(application(folder)))
@@ -197,7 +206,7 @@ final class CertificatesTest {
         curl.with(
                 "--connect-to",
                 "::" + kubernetes.endpoints("secure").getFirst(),
-                "https://secure-client.default.svc:2379/version")
+                "https://secure-client.%s.svc:2379/version".formatted(kubernetes.namespace()))
             .run(BOUND);
     return result.output() + result.errors();
   }

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// hour.
 @Order(3) // It takes minutes: no run shall end with it alone.
 @Timeout(value = 2, unit = TimeUnit.HOURS)
+@Scenario
 final class ChaosTest {
   private static final boolean SOAKS = Effort.wanted() == Effort.SOAK;
   private static final Duration BOUND = TrialCluster.SETTLES;
@@ -49,7 +50,7 @@ final class ChaosTest {
     KILL_OPERATOR,
     EDIT_SERVICE,
     /// No packet reaches the member's address, while it can dial the others. It changes the
-    /// machine's routes, so only a soak as root does it.
+    /// machine's routes, so only a soak as root on the embedded Kubernetes does it.
     PARTITION
   }
 
@@ -76,13 +77,12 @@ final class ChaosTest {
       throws Exception {
     long seed = Long.getLong("seed", SOAKS ? new SplittableRandom().nextLong() : 1);
     var random = new SplittableRandom(seed);
-    boolean partitions = SOAKS && System.getProperty("user.name").equals("root");
-    List<Fault> faults =
-        Stream.of(Fault.values()).filter(each -> partitions || each != Fault.PARTITION).toList();
     List<Edit> edits = List.copyOf(EnumSet.complementOf(EnumSet.of(Edit.UNDO)));
-    try (var kubernetes = new LocalKubernetes(folder.resolve("state"), false);
+    try (var kubernetes = Kubernetes.open(folder.resolve("state"));
         var cluster = new TrialCluster(kubernetes, "chaos", 3, MANIFEST);
         var witness = cluster.witness()) {
+      List<Fault> faults =
+          Stream.of(Fault.values()).filter(each -> offers(kubernetes, each)).toList();
       Instant end = Instant.now().plus(Duration.ofHours(1));
       for (int round = 1;
           SOAKS ? Instant.now().isBefore(end) : round <= Effort.choose(2, 6);
@@ -105,7 +105,7 @@ final class ChaosTest {
                 LockSupport.parkNanos(lasts.toNanos());
                 kubernetes.patch("chaos", Edit.UNDO.spec);
               }
-              LocalKubernetes.await(
+              Kubernetes.await(
                   what + ": it is healthy",
                   BOUND,
                   () ->
@@ -128,12 +128,22 @@ final class ChaosTest {
     }
   }
 
+  private static boolean offers(Kubernetes kubernetes, Fault fault) {
+    return switch (fault) {
+      case LOSE_NODE -> kubernetes.canPowerOff();
+      case PARTITION ->
+          SOAKS
+              && kubernetes instanceof LocalKubernetes
+              && System.getProperty("user.name").equals("root");
+      default -> true;
+    };
+  }
+
   /// Other faults may be over before the status has to tell of them.
-  private static void hangQuorum(LocalKubernetes kubernetes, List<String> members)
-      throws Exception {
+  private static void hangQuorum(Kubernetes kubernetes, List<String> members) throws Exception {
     try (AutoCloseable _ = begin(Fault.PAUSE, kubernetes, members.get(0));
         AutoCloseable _ = begin(Fault.PAUSE, kubernetes, members.get(1))) {
-      LocalKubernetes.await(
+      Kubernetes.await(
           "the status tells of it",
           BOUND,
           () ->
@@ -148,20 +158,21 @@ final class ChaosTest {
   }
 
   /// Does the harm. Closing takes it back, or waits for the operator to do so.
-  private static AutoCloseable begin(Fault fault, LocalKubernetes kubernetes, String member) {
+  private static AutoCloseable begin(Fault fault, Kubernetes kubernetes, String member) {
     String node = kubernetes.pod(member).at("/spec/nodeName").asText();
     String address = kubernetes.pod(member).at("/status/podIP").asText();
-    String process = kubernetes.process(member);
+    Kubernetes.Container container = kubernetes.container(member);
     switch (fault) {
-      case KILL -> Program.command("kill", "-9", process).run(BOUND);
-      case PAUSE -> Program.command("kill", "-STOP", process).run(BOUND);
+      case KILL -> kubernetes.signal(container, "KILL");
+      case PAUSE -> kubernetes.signal(container, "STOP");
       case DELETE_POD -> kubernetes.kubectl("delete", "pod", member, "--wait=false");
       case DELETE_CLAIM -> kubernetes.kubectl("delete", "pvc", member, "--wait=false");
       case WIPE -> kubernetes.wipe(member);
-      case LOSE_NODE -> kubernetes.fault("lose-node", node);
+      case LOSE_NODE -> kubernetes.powerOff(node);
       // The budget may hold it up: a node can have two members.
       case DRAIN ->
-          kubernetes.tryKubectl("", "drain", node, "--delete-emptydir-data", "--timeout=20s");
+          kubernetes.tryKubectl(
+              "", "drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=20s");
       case KILL_OPERATOR -> kubernetes.killOperator();
       case EDIT_SERVICE ->
           kubernetes.kubectl(
@@ -175,16 +186,16 @@ final class ChaosTest {
     return () -> {
       switch (fault) {
         case KILL, DELETE_POD, KILL_OPERATOR -> {}
-        case PAUSE -> Program.command("kill", "-CONT", process).run(BOUND);
+        case PAUSE -> kubernetes.signal(container, "CONT");
         case DELETE_CLAIM, WIPE ->
-            LocalKubernetes.await(
+            Kubernetes.await(
                 member + " is replaced",
                 BOUND,
                 () -> !kubernetes.members("chaos").contains(member));
-        case LOSE_NODE -> kubernetes.fault("return-node", node);
+        case LOSE_NODE -> kubernetes.powerOn(node);
         case DRAIN -> kubernetes.kubectl("uncordon", node);
         case EDIT_SERVICE ->
-            LocalKubernetes.await(
+            Kubernetes.await(
                 "the Service is mended",
                 BOUND,
                 () ->

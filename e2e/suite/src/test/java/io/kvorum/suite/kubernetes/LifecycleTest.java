@@ -11,6 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// The main job: a cluster is applied, used, scaled, hurt and healed while clients write through
 /// all its members; nothing acknowledged is lost and every answer is explained by one order.
 @Order(2) // It takes minutes: no run shall end with it alone.
+@Scenario
 final class LifecycleTest {
 
   private static final String MANIFEST =
@@ -28,7 +29,7 @@ final class LifecycleTest {
 
   @Test
   void cluster_underLoad_survivesScalingAndLosses(@TempDir Path folder) throws Exception {
-    try (var kubernetes = new LocalKubernetes(folder.resolve("state"), false);
+    try (var kubernetes = Kubernetes.open(folder.resolve("state"));
         var cluster = new TrialCluster(kubernetes, "demo", 1, MANIFEST)) {
       cluster.act("scale 1 to 3", 3, () -> cluster.scale(3));
       assertThat(cluster.members()).containsExactly("demo-1", "demo-2", "demo-3");
@@ -52,13 +53,15 @@ final class LifecycleTest {
       cluster.act("kill -9 the leader", 5, () -> cluster.killProcess(cluster.leader()));
       cluster.act("delete Pod and volume", 5, () -> cluster.deletePodAndVolume(cluster.follower()));
 
-      cluster.act(
-          "delete the nodes of two members",
-          5,
-          () -> {
-            cluster.replaceSoon();
-            cluster.deleteNodesOfAMinority();
-          });
+      if (kubernetes.canPowerOff()) {
+        cluster.act(
+            "lose the nodes of two members",
+            5,
+            () -> {
+              cluster.replaceSoon();
+              cluster.deleteNodesOfAMinority();
+            });
+      }
 
       List<String> five = cluster.members();
       cluster.act("scale 5 to 3", 3, () -> cluster.scale(3));

@@ -3,6 +3,7 @@ package io.kvorum.suite.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.suite.history.StoreClient;
 import java.time.Duration;
 import java.time.LocalDate;
@@ -27,15 +28,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Order(1) // It takes minutes: no run shall end with it alone.
 @ResourceLock(SharedKubernetes.NODES)
 @ExtendWith(SharedKubernetes.class)
+@Scenario
 final class MistakesTest {
 
   private static final Duration BOUND = TrialCluster.SETTLES;
+  private static final String IS_DEFAULT_CLASS =
+      "/metadata/annotations/storageclass.kubernetes.io~1is-default-class";
 
   @SuppressWarnings("NullAway.Init") // Started before the first test.
-  private static LocalKubernetes kubernetes;
+  private static Kubernetes kubernetes;
 
   @BeforeAll
-  static void start(LocalKubernetes shared) {
+  static void start(Kubernetes shared) {
     kubernetes = shared;
   }
 
@@ -55,19 +59,34 @@ final class MistakesTest {
   private static void form(String name, int replicas, String storage) {
     apply(name, replicas, storage);
     kubernetes.awaitSettled(name, replicas, BOUND);
-    LocalKubernetes.await(
+    Kubernetes.await(
         name + " is ready", BOUND, () -> kubernetes.endpoints(name).size() == replicas);
     try (var client = new StoreClient(kubernetes.endpoints(name).getFirst())) {
       client.put("kept", name);
     }
   }
 
+  /// The default StorageClass under another name, but its volumes cannot grow.
+  private static String classWithoutGrowth(String name) {
+    var copy =
+        (ObjectNode)
+            kubernetes
+                .get("/apis/storage.k8s.io/v1/storageclasses")
+                .path("items")
+                .valueStream()
+                .filter(each -> each.at(IS_DEFAULT_CLASS).asBoolean())
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("there is no default StorageClass"));
+    copy.put("apiVersion", "storage.k8s.io/v1").put("kind", "StorageClass");
+    copy.put("allowVolumeExpansion", false).putObject("metadata").put("name", name);
+    return copy.toString();
+  }
+
   // ---- what must be so
 
   private static void assertHoldsItsData(String name, int replicas) {
     kubernetes.awaitSettled(name, replicas, BOUND);
-    LocalKubernetes.await(
-        name + " serves", BOUND, () -> kubernetes.endpoints(name).size() == replicas);
+    Kubernetes.await(name + " serves", BOUND, () -> kubernetes.endpoints(name).size() == replicas);
     try (var client = new StoreClient(kubernetes.endpoints(name).getFirst())) {
       assertThat(client.get("kept", false).getKvsList())
           .extracting(row -> row.getValue().toStringUtf8())
@@ -95,7 +114,7 @@ final class MistakesTest {
     form("solo", 1, "");
     kubernetes.kubectl("delete", "pvc", "solo-1", "--wait=false");
     kubernetes.patch("solo", "{\"podTemplate\":{\"metadata\":{\"labels\":{\"team\":\"a\"}}}}");
-    LocalKubernetes.await(
+    Kubernetes.await(
         "another member has the data", BOUND, () -> !kubernetes.members("solo").contains("solo-1"));
     assertHoldsItsData("solo", 1);
   }
@@ -107,7 +126,7 @@ final class MistakesTest {
         .isEmpty();
     kubernetes.kubectl("delete", "pvc", "-l", "kvorum.io/cluster=pruned", "--wait=false");
     awaitCondition("pruned", "Degraded", "was deleted");
-    LocalKubernetes.await(
+    Kubernetes.await(
         "no member has its first volume",
         BOUND,
         () -> kubernetes.members("pruned").stream().noneMatch(m -> m.matches("pruned-[123]")));
@@ -135,23 +154,17 @@ final class MistakesTest {
 
     kubernetes.patch("again", unheeded);
     kubernetes.kubectl("delete", "kvc", "again");
-    LocalKubernetes.await("its volume is gone", BOUND, () -> claims("again").isEmpty());
+    Kubernetes.await("its volume is gone", BOUND, () -> claims("again").isEmpty());
   }
 
   @Test
   void editsThatKubernetesRefuses_areToldAndTakenBack() {
-    kubernetes.apply(
-        """
-        apiVersion: storage.k8s.io/v1
-        kind: StorageClass
-        metadata: {name: fixed}
-        provisioner: kvorum.io/folders
-        """);
+    kubernetes.apply(classWithoutGrowth("fixed"));
     form("edited", 1, ", storageClassName: fixed");
     kubernetes.patch("edited", "{\"storage\":{\"size\":\"2Gi\"}}");
     awaitCondition("edited", "Stalled", "must support resize");
     kubernetes.kubectl("delete", "pod", "edited-1");
-    LocalKubernetes.await(
+    Kubernetes.await(
         "the Pod is made anew", BOUND, () -> kubernetes.endpoints("edited").size() == 1);
     kubernetes.patch("edited", "{\"storage\":{\"size\":\"1Gi\"}}");
     awaitReady("edited");
@@ -178,7 +191,7 @@ final class MistakesTest {
           kubernetes.patch("lost", edit);
           awaitCondition("lost", "Stalled", words);
           kubernetes.kubectl("delete", "pod", "lost-1");
-          LocalKubernetes.await(
+          Kubernetes.await(
               "the Pod is made anew", BOUND, () -> kubernetes.endpoints("lost").size() == 1);
           awaitCondition("lost", "Available", "");
           awaitCondition("lost", "Stalled", words);
@@ -210,7 +223,7 @@ final class MistakesTest {
         "kvorum.io/cluster-uid-",
         "kvorum.io/role-");
 
-    LocalKubernetes.await(
+    Kubernetes.await(
         "every object has its labels",
         BOUND,
         () -> kubernetes.kubectl("get", kinds, "-l", ours, "-o", "name").equals(all));
@@ -228,13 +241,13 @@ final class MistakesTest {
     assertHoldsItsData("argo", 1);
 
     kubernetes.kubectl("delete", "kvc", "argo", "--cascade=foreground");
-    LocalKubernetes.await("its volume is gone", BOUND, () -> claims("argo").isEmpty());
+    Kubernetes.await("its volume is gone", BOUND, () -> claims("argo").isEmpty());
   }
 
   @Test
   void fullQuota_isTold_andLetsPodsBeRenewed() {
     form("capped", 1, "");
-    LocalKubernetes.await(
+    Kubernetes.await(
         "no other Pod is left",
         BOUND,
         () -> kubernetes.kubectl("get", "pods", "-o", "name").lines().count() == 1);
@@ -245,7 +258,7 @@ final class MistakesTest {
     kubernetes.patch(
         "capped", "{\"replicas\":1,\"podTemplate\":{\"metadata\":{\"labels\":{\"team\":\"a\"}}}}");
 
-    LocalKubernetes.await(
+    Kubernetes.await(
         "the Pod is renewed",
         BOUND,
         () -> kubernetes.pod("capped-1").at("/metadata/labels/team").asText().equals("a"));
@@ -310,7 +323,7 @@ final class MistakesTest {
 
     kubernetes.patch(
         "sidecar",
-        containers.formatted("agent", "\"image\":\"busybox\",\"command\":[\"sleep\",\"1h\"]"));
+        containers.formatted("agent", "\"image\":\"busybox:1.37\",\"command\":[\"sleep\",\"1h\"]"));
     assertHoldsItsData("sidecar", 2);
     assertThat(kubernetes.pod("sidecar-1").at("/status/containerStatuses")).hasSize(2);
   }
@@ -342,7 +355,7 @@ final class MistakesTest {
 
     kubernetes.kubectl(
         "patch", "svc", "shop-client", "-p", "{\"spec\":{\"selector\":{\"app\":\"other\"}}}");
-    LocalKubernetes.await(
+    Kubernetes.await(
         "the Service leads to the members again",
         BOUND,
         () ->
@@ -399,7 +412,7 @@ final class MistakesTest {
     for (String member : List.of("wiped-2", "wiped-1")) {
       kubernetes.wipe(member);
 
-      LocalKubernetes.await(
+      Kubernetes.await(
           "another member takes the place of " + member,
           BOUND,
           () -> !kubernetes.members("wiped").contains(member));
@@ -443,7 +456,7 @@ final class MistakesTest {
   void clusterThatWakes_keepsItsMembers() {
     form("sleepy", 3, "");
     kubernetes.patch("sleepy", "{\"replicas\":0,\"failurePolicy\":{\"replaceAfter\":\"1s\"}}");
-    LocalKubernetes.await(
+    Kubernetes.await(
         "no Pod is left",
         BOUND,
         () -> kubernetes.kubectl("get", "pods", "-l", "kvorum.io/cluster=sleepy").isEmpty());

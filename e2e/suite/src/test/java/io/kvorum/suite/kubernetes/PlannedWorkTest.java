@@ -1,6 +1,6 @@
 package io.kvorum.suite.kubernetes;
 
-import static io.kvorum.suite.kubernetes.LocalKubernetes.condition;
+import static io.kvorum.suite.kubernetes.Kubernetes.condition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -20,6 +20,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /// What people do to their clusters and mean: nothing in it looks like trouble.
 @ResourceLock(value = SharedKubernetes.NODES, mode = ResourceAccessMode.READ)
 @ExtendWith(SharedKubernetes.class)
+@Scenario
 final class PlannedWorkTest {
 
   private static final Duration BOUND = TrialCluster.SETTLES;
@@ -30,10 +31,10 @@ final class PlannedWorkTest {
   private static final Duration PATIENCE = Duration.ofSeconds(40);
 
   @SuppressWarnings("NullAway.Init") // Started before the first test.
-  private static LocalKubernetes kubernetes;
+  private static Kubernetes kubernetes;
 
   @BeforeAll
-  static void start(LocalKubernetes shared) {
+  static void start(Kubernetes shared) {
     kubernetes = shared;
   }
 
@@ -60,7 +61,7 @@ final class PlannedWorkTest {
     edit("{\"replicas\":2}", "2 of 2");
     calmly(() -> {
       kubernetes.patch("planned", "{\"replicas\":0}");
-      LocalKubernetes.await(
+      Kubernetes.await(
           "it sleeps",
           BOUND,
           () ->

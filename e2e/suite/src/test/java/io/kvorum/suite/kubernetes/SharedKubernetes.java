@@ -7,12 +7,11 @@ import java.nio.file.Files;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
-import org.junit.jupiter.api.extension.support.TypeBasedParameterResolver;
+import org.junit.jupiter.api.extension.ParameterResolver;
 
-/// One [LocalKubernetes] for all tests that leave it as they found it. It starts when the first one
-/// asks for it, and ends with the run.
-final class SharedKubernetes extends TypeBasedParameterResolver<LocalKubernetes>
-    implements BeforeAllCallback {
+/// One [Kubernetes] for all tests that leave it as they found it. It starts when the first one asks
+/// for it, and ends with the run.
+final class SharedKubernetes implements BeforeAllCallback, ParameterResolver {
 
   /// The lock that a test holds alone if it drains nodes, and with others if it runs Pods on them.
   static final String NODES = "nodes";
@@ -24,16 +23,21 @@ final class SharedKubernetes extends TypeBasedParameterResolver<LocalKubernetes>
   }
 
   @Override
-  public LocalKubernetes resolveParameter(ParameterContext parameter, ExtensionContext context) {
+  public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
+    return Kubernetes.class.isAssignableFrom(parameter.getParameter().getType());
+  }
+
+  @Override
+  public Kubernetes resolveParameter(ParameterContext parameter, ExtensionContext context) {
     return context
         .getRoot()
         .getStore(ExtensionContext.Namespace.GLOBAL)
-        .computeIfAbsent(LocalKubernetes.class, _ -> start(), LocalKubernetes.class);
+        .computeIfAbsent(Kubernetes.class, _ -> start(), Kubernetes.class);
   }
 
-  private static LocalKubernetes start() {
+  private static Kubernetes start() {
     try {
-      return new LocalKubernetes(Files.createTempDirectory("kvorum-kubernetes"), false);
+      return Kubernetes.open(Files.createTempDirectory("kvorum-kubernetes"));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot make a folder for Kubernetes", e);
     }

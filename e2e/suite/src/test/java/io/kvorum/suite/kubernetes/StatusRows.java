@@ -58,7 +58,7 @@ final class StatusRows implements AutoCloseable {
     this.kubectl = kubectl;
   }
 
-  static StatusRows watch(LocalKubernetes kubernetes, String cluster) {
+  static StatusRows watch(Kubernetes kubernetes, String cluster) {
     return new StatusRows(
         kubernetes.start("get", "kvc", cluster, "--no-headers", "-w", "-o", COLUMNS));
   }

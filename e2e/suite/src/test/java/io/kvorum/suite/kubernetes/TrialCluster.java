@@ -14,7 +14,6 @@ import io.kvorum.node.proto.etcd.StatusResponse;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.suite.history.Workload;
 import io.kvorum.testkit.Effort;
-import io.kvorum.testkit.Program;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,7 +52,7 @@ final class TrialCluster implements AutoCloseable {
     void run() throws Exception;
   }
 
-  private final LocalKubernetes kubernetes;
+  private final Kubernetes kubernetes;
   private final String name;
   private final AtomicReference<List<String>> endpoints;
   private final ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor();
@@ -62,7 +61,7 @@ final class TrialCluster implements AutoCloseable {
   private final List<String> timeline = new ArrayList<>();
 
   /// Applies the manifest, waits until its members serve, and starts the clients.
-  TrialCluster(LocalKubernetes kubernetes, String name, int replicas, String manifest) {
+  TrialCluster(Kubernetes kubernetes, String name, int replicas, String manifest) {
     this.kubernetes = kubernetes;
     this.name = name;
     long start = System.nanoTime();
@@ -75,7 +74,7 @@ final class TrialCluster implements AutoCloseable {
     kubernetes.awaitSettled(name, replicas, SETTLES);
     tell("form " + replicas, start);
     this.rows = StatusRows.watch(kubernetes, name);
-    LocalKubernetes.await(
+    Kubernetes.await(
         "all Pods are ready", SETTLES, () -> kubernetes.endpoints(name).size() == replicas);
     this.endpoints = new AtomicReference<>(kubernetes.endpoints(name));
     var _ = clock.scheduleWithFixedDelay(this::followEndpoints, 2, 2, TimeUnit.SECONDS);
@@ -107,12 +106,12 @@ final class TrialCluster implements AutoCloseable {
     tell(what, start);
     awaitTruth(replicas);
     long wanted = workload.acknowledged() + WRITES_BETWEEN_ACTS;
-    LocalKubernetes.await("clients write on", SETTLES, () -> workload.acknowledged() >= wanted);
+    Kubernetes.await("clients write on", SETTLES, () -> workload.acknowledged() >= wanted);
   }
 
   /// The status names the members that the store's own list names, and the leader of their word.
   private void awaitTruth(int replicas) {
-    LocalKubernetes.await(
+    Kubernetes.await(
         "the status says what the members say",
         SETTLES,
         () -> {
@@ -176,7 +175,7 @@ final class TrialCluster implements AutoCloseable {
   /// Scales, and waits until the first member of the change is being added.
   void beginToScale(int replicas) {
     scale(replicas);
-    LocalKubernetes.await(
+    Kubernetes.await(
         name + " adds a member",
         SETTLES,
         () -> field("/status/operation/kind").equals("AddMember"));
@@ -217,7 +216,7 @@ final class TrialCluster implements AutoCloseable {
   void deletePod(String pod) {
     String uid = podField(pod, "/metadata/uid");
     kubernetes.kubectl("delete", "pod", pod);
-    LocalKubernetes.await(
+    Kubernetes.await(
         pod + " is made anew",
         SETTLES,
         () -> !List.of("", uid).contains(podField(pod, "/metadata/uid")));
@@ -227,15 +226,14 @@ final class TrialCluster implements AutoCloseable {
   void killProcess(String pod) {
     String restarts = "/status/containerStatuses/0/restartCount";
     String before = podField(pod, restarts);
-    Program.command("kill", "-9", kubernetes.process(pod)).run(Duration.ofMinutes(2));
-    LocalKubernetes.await(
-        pod + " is restarted", SETTLES, () -> !podField(pod, restarts).equals(before));
+    kubernetes.signal(kubernetes.container(pod), "KILL");
+    Kubernetes.await(pod + " is restarted", SETTLES, () -> !podField(pod, restarts).equals(before));
   }
 
   /// Deletes a Pod with its volume claim; another member must take its place, under a new name.
   void deletePodAndVolume(String pod) {
     String claim = kubernetes.pod(pod).findValue("claimName").asText();
-    lose(pod, "delete", "pod/" + pod, "pvc/" + claim);
+    lose(pod, () -> kubernetes.kubectl("delete", "pod/" + pod, "pvc/" + claim));
   }
 
   /// From now on a member that may come back is waited for a moment only, and losses may follow
@@ -252,24 +250,28 @@ final class TrialCluster implements AutoCloseable {
         members().stream().collect(Collectors.groupingBy(this::nodeOf));
     byNode.remove(kubernetes.nodeOfOperator());
     var lost = new ArrayList<String>();
-    var command = new ArrayList<>(List.of("delete", "node"));
+    var nodes = new ArrayList<String>();
     byNode.forEach((node, there) -> {
       if (2 * (lost.size() + there.size()) < members().size()) {
         lost.addAll(there);
-        command.add(node);
+        nodes.add(node);
       }
     });
-    lose(lost.getFirst(), command.toArray(String[]::new));
-    LocalKubernetes.await(
-        lost + " are replaced", SETTLES, () -> Collections.disjoint(members(), lost));
+    lose(
+        lost.getFirst(),
+        () -> {
+          nodes.forEach(kubernetes::powerOff);
+          nodes.forEach(node -> kubernetes.kubectl("delete", "node", node));
+        });
+    Kubernetes.await(lost + " are replaced", SETTLES, () -> Collections.disjoint(members(), lost));
   }
 
-  /// Runs a command of kubectl that costs a member, and waits until another has its place.
-  private void lose(String pod, String... command) {
+  /// Does something that costs a member, and waits until another has its place.
+  private void lose(String pod, Runnable harm) {
     // The operator may be done before kubectl is.
     var before = new TreeSet<>(members());
-    kubernetes.kubectl(command);
-    LocalKubernetes.await(
+    harm.run();
+    Kubernetes.await(
         pod + " is replaced",
         SETTLES,
         () -> {

@@ -2,7 +2,6 @@ package io.kvorum.suite.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.testkit.Program;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -13,6 +12,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /// own members offer.
 @ResourceLock(value = SharedKubernetes.NODES, mode = ResourceAccessMode.READ)
 @ExtendWith(SharedKubernetes.class)
+@Scenario
 final class UpstreamEtcdTest {
 
   private static final String MANIFEST =
@@ -32,14 +32,13 @@ final class UpstreamEtcdTest {
       """;
 
   @AfterEach
-  void deleteClusters(LocalKubernetes kubernetes) {
+  void deleteClusters(Kubernetes kubernetes) {
     kubernetes.kubectl("delete", "kvc", "upstream", "--ignore-not-found");
   }
 
   @Test
-  void upstreamCluster_underLoad_isFormedScaledAndHealed(LocalKubernetes kubernetes)
-      throws Exception {
-    Program.needs("etcd");
+  void upstreamCluster_underLoad_isFormedScaledAndHealed(Kubernetes kubernetes) throws Exception {
+    kubernetes.needsUpstreamEtcd();
     try (var cluster = new TrialCluster(kubernetes, "upstream", 1, MANIFEST)) {
       cluster.act("scale 1 to 3", 3, () -> cluster.scale(3));
       assertThat(cluster.members()).containsExactly("upstream-1", "upstream-2", "upstream-3");

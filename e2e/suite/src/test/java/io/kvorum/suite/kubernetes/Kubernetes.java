@@ -1,0 +1,353 @@
+package io.kvorum.suite.kubernetes;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Http;
+import io.kvorum.testkit.Program;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.HttpURLConnection;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+
+/// A Kubernetes with the operator in it, as tests use it: by kubectl, in one namespace.
+///
+/// It is the embedded one, or with `./kvorum test --kubernetes` the one of the user's kubeconfig.
+/// They differ only in how a test reaches a member and how it causes a fault.
+abstract class Kubernetes implements AutoCloseable {
+
+  static final Duration COMMAND_BOUND = Duration.ofMinutes(2);
+  static final String OPERATOR_NAMESPACE = "kvorum-system";
+  static final int CLIENT_PORT = 2379;
+
+  /// A question passes through three processes, and members that start need the processor more.
+  private static final Duration BETWEEN_QUESTIONS = Duration.ofMillis(150);
+
+  private static final String PROXY_SERVES = "Starting to serve on ";
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  private @Nullable Program proxy;
+
+  /// One run of a Pod's first container.
+  record Container(String node, String id) {
+
+    static Container of(JsonNode pod) {
+      String url = pod.at("/status/containerStatuses/0/containerID").asText();
+      return new Container(
+          pod.at("/spec/nodeName").asText(), url.substring(url.lastIndexOf('/') + 1));
+    }
+  }
+
+  Kubernetes() {
+    Program.needs("kubectl");
+  }
+
+  /// The Kubernetes that this run is for. An embedded one keeps its state in the folder.
+  static Kubernetes open(Path folder) {
+    return Boolean.getBoolean("suite.kubernetes")
+        ? new RealKubernetes()
+        : new LocalKubernetes(folder, false);
+  }
+
+  /// The namespace of the tests' clusters.
+  abstract String namespace();
+
+  /// kubectl for this Kubernetes and namespace, to be started.
+  abstract Program.Launch launch(String... arguments);
+
+  /// The `host:port` at which this machine reaches the Pod's client port. It is the same for the
+  /// life of the Pod.
+  abstract String endpoint(JsonNode pod);
+
+  /// Sends a signal such as `KILL` to the container's process, if that still runs.
+  abstract void signal(Container container, String signal);
+
+  /// Deletes the data directory of the member that runs in the container.
+  abstract void removeData(String member, Container container);
+
+  /// Whether tests may call [#powerOff].
+  abstract boolean canPowerOff();
+
+  /// Ends everything on a node at once. Its disks stay.
+  abstract void powerOff(String node);
+
+  abstract void powerOn(String node);
+
+  /// Leaves the test out where members of upstream etcd cannot run.
+  void needsUpstreamEtcd() {}
+
+  @Override
+  public abstract void close();
+
+  /// The present run of a Pod's first container.
+  Container container(String pod) {
+    return Container.of(pod(pod));
+  }
+
+  /// Ends the operator's process by SIGKILL; its Pod starts another.
+  void killOperator() {
+    signal(Container.of(podOfOperator()), "KILL");
+  }
+
+  /// Removes all data of a member whose volume stays, and ends its process.
+  void wipe(String member) {
+    Container container = container(member);
+    signal(container, "STOP");
+    removeData(member, container);
+    signal(container, "KILL");
+  }
+
+  /// Applies a StoreCluster with these fields in its spec.
+  void applyCluster(String name, String spec) {
+    apply(
+        """
+        apiVersion: kvorum.io/v1alpha1
+        kind: StoreCluster
+        metadata: {name: %s}
+        spec: {%s}
+        """
+            .formatted(name, spec));
+  }
+
+  /// Merges JSON into a cluster's spec.
+  void patch(String cluster, String spec) {
+    kubectl("patch", "kvc", cluster, "--type=merge", "-p", "{\"spec\":%s}".formatted(spec));
+  }
+
+  /// Runs kubectl, which must succeed; returns what it printed.
+  String kubectl(String... arguments) {
+    return mustSucceed(launch(arguments));
+  }
+
+  /// Runs a program; returns what it printed.
+  static String mustSucceed(Program.Launch program) {
+    return mustSucceed(program, "");
+  }
+
+  /// Runs a program with an input; returns what it printed.
+  static String mustSucceed(Program.Launch program, String input) {
+    Program.Result result = program.run(input.getBytes(StandardCharsets.UTF_8), COMMAND_BOUND);
+    if (result.exitCode() != 0) {
+      throw new AssertionError(
+          String.join(" ", program.words()) + ":\n" + result.output() + result.errors());
+    }
+    return result.output();
+  }
+
+  /// Runs kubectl with an input; success is the caller's question.
+  Program.Result tryKubectl(String input, String... arguments) {
+    return launch(arguments).run(input.getBytes(StandardCharsets.UTF_8), COMMAND_BOUND);
+  }
+
+  /// Starts a kubectl that goes on.
+  Program start(String... arguments) {
+    return launch(arguments).start();
+  }
+
+  /// `kubectl apply` of a manifest.
+  void apply(String manifest) {
+    mustSucceed(launch("apply", "-f", "-"), manifest);
+  }
+
+  /// The node that the operator's Pod is on.
+  String nodeOfOperator() {
+    return Container.of(podOfOperator()).node();
+  }
+
+  private JsonNode podOfOperator() {
+    return get("/api/v1/namespaces/" + OPERATOR_NAMESPACE + "/pods")
+        .path("items")
+        .valueStream()
+        .filter(pod -> !pod.path("metadata").has("deletionTimestamp"))
+        .findFirst()
+        .orElse(MissingNode.getInstance());
+  }
+
+  /// The StoreCluster of this name, as the API has it.
+  JsonNode storeCluster(String name) {
+    return get(clusters() + "/" + name);
+  }
+
+  /// The Pod of this name; a missing node when there is none.
+  JsonNode pod(String name) {
+    return get(pods() + "/" + name);
+  }
+
+  private String pods() {
+    return "/api/v1/namespaces/%s/pods".formatted(namespace());
+  }
+
+  private String clusters() {
+    return "/apis/kvorum.io/v1alpha1/namespaces/%s/storeclusters".formatted(namespace());
+  }
+
+  /// What the API has at a path; a missing node when there is nothing.
+  JsonNode get(String path) {
+    try {
+      Http.Answer answer = Http.get(api() + path);
+      if (answer.status() == HttpURLConnection.HTTP_NOT_FOUND) {
+        return MissingNode.getInstance();
+      }
+      if (answer.status() != HttpURLConnection.HTTP_OK) {
+        throw new IOException(answer.status() + ": " + answer.body());
+      }
+      return JSON.readTree(answer.body());
+    } catch (IOException e) {
+      throw new UncheckedIOException("GET " + path, e);
+    }
+  }
+
+  /// Where the API answers without a login. One `kubectl proxy` serves all questions: a kubectl for
+  /// each question of a test that waits would keep the machine busy.
+  private synchronized String api() {
+    if (proxy == null) {
+      proxy = start("proxy", "--port=0");
+      proxy.awaitLine(PROXY_SERVES, COMMAND_BOUND);
+    }
+    String output = proxy.output();
+    return "http://"
+        + output.substring(output.indexOf(PROXY_SERVES) + PROXY_SERVES.length()).strip();
+  }
+
+  /// The process ID of that proxy; 0 while none runs.
+  synchronized long proxyProcess() {
+    return proxy == null ? 0 : proxy.pid();
+  }
+
+  synchronized void closeProxy() {
+    if (proxy != null) {
+      proxy.close();
+      proxy = null;
+    }
+  }
+
+  /// `host:port` of each ready member.
+  List<String> endpoints(String cluster) {
+    return List.copyOf(endpointsByName(cluster).values());
+  }
+
+  /// As [#endpoints], with the members' names.
+  SortedMap<String, String> endpointsByName(String cluster) {
+    var found = new TreeMap<String, String>();
+    for (JsonNode pod :
+        get(pods() + "?labelSelector=kvorum.io/cluster%3D" + cluster).path("items")) {
+      if (serves(pod)) {
+        found.put(pod.at("/metadata/name").asText(), endpoint(pod));
+      }
+    }
+    return found;
+  }
+
+  /// Whether a Pod is ready and is not being deleted.
+  static boolean serves(JsonNode pod) {
+    return condition(pod, "Ready").path("status").asText().equals("True")
+        && !pod.path("metadata").has("deletionTimestamp");
+  }
+
+  /// Names of the members that the status lists, in order.
+  List<String> members(String cluster) {
+    var names = new TreeSet<String>();
+    for (JsonNode member : storeCluster(cluster).path("status").path("members")) {
+      names.add(member.path("name").asText());
+    }
+    return List.copyOf(names);
+  }
+
+  /// Waits for something that the API or the members tell.
+  static void await(String what, Duration bound, Callable<Boolean> condition) {
+    Await.until(what, bound, BETWEEN_QUESTIONS, condition);
+  }
+
+  /// Waits until the condition is true of the present spec and its message has the words.
+  void awaitCondition(String name, String type, String words) {
+    try {
+      await(
+          "%s is %s: %s".formatted(name, type, words),
+          TrialCluster.SETTLES,
+          () -> {
+            JsonNode cluster = storeCluster(name);
+            JsonNode found = condition(cluster, type);
+            return found.path("status").asText().equals("True")
+                && found.path("message").asText().contains(words)
+                && found.path("observedGeneration").asLong()
+                    == cluster.at("/metadata/generation").asLong();
+          });
+    } catch (AssertionError e) {
+      throw explain(name, e);
+    }
+  }
+
+  /// An object's condition; a missing node when it has none of the type.
+  static JsonNode condition(JsonNode object, String type) {
+    return object
+        .at("/status/conditions")
+        .valueStream()
+        .filter(each -> each.path("type").asText().equals(type))
+        .findFirst()
+        .orElse(MissingNode.getInstance());
+  }
+
+  /// Does the work, and tells every state that these clusters were in meanwhile, in their order.
+  List<JsonNode> statesDuring(List<String> names, Runnable work) throws IOException {
+    String since = get(clusters()).at("/metadata/resourceVersion").asText();
+    try (Program watch =
+        start("get", "--raw", clusters() + "?watch=true&resourceVersion=" + since)) {
+      work.run();
+      String mark = "after-" + since;
+      kubectl("annotate", "kvc", names.getFirst(), "--overwrite", "seen=" + mark);
+      watch.awaitLine(mark, COMMAND_BOUND);
+      var states = new ArrayList<JsonNode>();
+      for (String line : watch.output().lines().takeWhile(each -> !each.contains(mark)).toList()) {
+        states.add(JSON.readTree(line).path("object"));
+      }
+      states.removeIf(state -> !names.contains(state.at("/metadata/name").asText()));
+      return states;
+    }
+  }
+
+  /// Waits until the cluster has this many voting members, all ready, nothing under way, and its
+  /// status speaks of the present spec.
+  void awaitSettled(String cluster, int replicas, Duration bound) {
+    try {
+      await(
+          cluster + " settles at " + replicas,
+          bound,
+          () -> {
+            JsonNode kvc = storeCluster(cluster);
+            JsonNode status = kvc.path("status");
+            return status.path("observedGeneration").asLong()
+                    == kvc.path("metadata").path("generation").asLong()
+                && status.path("votingMembers").asInt() == replicas
+                && status.path("readyReplicas").asInt() == replicas
+                && status.path("members").size() == replicas
+                && status.path("phase").asText().equals("Running")
+                && !status.hasNonNull("operation");
+          });
+    } catch (AssertionError e) {
+      throw explain(cluster, e);
+    }
+  }
+
+  /// The failure with what a person would look at, who finds this Kubernetes gone.
+  AssertionError explain(String cluster, AssertionError failure) {
+    return new AssertionError(
+        failure.getMessage()
+            + "\n"
+            + kubectl("get", "kvc", cluster, "-o", "yaml")
+            + tryKubectl(
+                    "", "logs", "-n", OPERATOR_NAMESPACE, "deploy/kvorum-operator", "--tail=25")
+                .output()
+            + kubectl("get", "kvc,kvm,pods,pvc", "-o", "wide"),
+        failure);
+  }
+}

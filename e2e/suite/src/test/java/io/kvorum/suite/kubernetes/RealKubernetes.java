@@ -1,0 +1,206 @@
+package io.kvorum.suite.kubernetes;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.LocalPortForward;
+import io.kvorum.testkit.Program;
+import io.kvorum.testkit.ProjectRoot;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// The Kubernetes of the user's kubeconfig, with the operator of this checkout installed.
+///
+/// Tests need no route to Pods: they reach members through the API server. They get at processes
+/// and volumes through a privileged Pod on each node. Closing deletes the tests' namespaces and
+/// powers every node on; the operator stays installed.
+final class RealKubernetes extends Kubernetes {
+
+  private static final String PREFIX = "kvorum-test-";
+  private static final String PUBLISHED_IMAGES = "ghcr.io/kvorum";
+  private static final String IMAGES = System.getProperty("suite.images", PUBLISHED_IMAGES);
+
+  /// Shell commands that take a node's name as their last argument.
+  private static final String POWER_OFF = System.getProperty("suite.power-off", "");
+
+  private static final String POWER_ON = System.getProperty("suite.power-on", "");
+
+  private static final String FAULTS =
+      """
+      apiVersion: v1
+      kind: Namespace
+      metadata: {name: %1$s, labels: {pod-security.kubernetes.io/enforce: privileged}}
+      ---
+      apiVersion: apps/v1
+      kind: DaemonSet
+      metadata: {name: faults, namespace: %1$s}
+      spec:
+        selector: {matchLabels: {app: faults}}
+        template:
+          metadata: {labels: {app: faults}}
+          spec:
+            hostPID: true
+            terminationGracePeriodSeconds: 0
+            containers:
+              - name: shell
+                image: busybox:1.37
+                command: [sleep, infinity]
+                securityContext: {privileged: true}
+      """;
+
+  /// Runs a command for each process `$p` of the container `$1`. Runtimes name a container's
+  /// control group after its ID.
+  private static final String FOR_PROCESSES =
+      "for f in $(grep -sl \"$1\" /proc/[0-9]*/cgroup); do p=${f#/proc/}; p=${p%%/*}; %s; done";
+
+  private final String namespace = PREFIX + UUID.randomUUID().toString().substring(0, 8);
+  private final String faults = namespace + "-faults";
+  private final KubernetesClient client = new KubernetesClientBuilder().build();
+  private final Map<String, LocalPortForward> forwardsByPod = new ConcurrentHashMap<>();
+  private final Set<String> poweredOff = ConcurrentHashMap.newKeySet();
+
+  RealKubernetes() {
+    refuseIfInUse();
+    String manifests = kubectl("kustomize", ProjectRoot.find().resolve("manifests").toString());
+    applyAnywhere(manifests.replace(PUBLISHED_IMAGES, IMAGES));
+    applyAnywhere(FAULTS.formatted(faults));
+    kubectl("create", "namespace", namespace);
+    kubectl("rollout", "status", "-n", OPERATOR_NAMESPACE, "deploy/kvorum-operator");
+    // No Pod is admitted before it.
+    await(
+        "the namespace has its service account",
+        COMMAND_BOUND,
+        () -> tryKubectl("", "get", "serviceaccount", "default").exitCode() == 0);
+  }
+
+  /// The tests replace the operator and drain nodes.
+  private void refuseIfInUse() {
+    List<String> others =
+        get("/apis/kvorum.io/v1alpha1/storeclusters")
+            .path("items")
+            .valueStream()
+            .map(each -> each.at("/metadata/namespace").asText())
+            .filter(name -> !name.startsWith(PREFIX))
+            .toList();
+    if (!others.isEmpty()) {
+      closeProxy();
+      throw new AssertionError(
+          "this Kubernetes has StoreClusters in the namespaces %s. The tests replace the operator and drain nodes: use a Kubernetes that you can throw away"
+              .formatted(others));
+    }
+  }
+
+  private static void applyAnywhere(String manifests) {
+    mustSucceed(
+        Program.command("kubectl", "apply", "--server-side", "--force-conflicts", "-f", "-"),
+        manifests);
+  }
+
+  @Override
+  String namespace() {
+    return namespace;
+  }
+
+  @Override
+  Program.Launch launch(String... arguments) {
+    // Of two namespaces kubectl takes the last.
+    return Program.command("kubectl", "--namespace", namespace).with(arguments);
+  }
+
+  /// `kubectl port-forward` would end with the first connection that breaks.
+  @Override
+  String endpoint(JsonNode pod) {
+    LocalPortForward forward =
+        forwardsByPod.computeIfAbsent(
+            pod.at("/metadata/uid").asText(),
+            _ ->
+                client
+                    .pods()
+                    .inNamespace(namespace)
+                    .withName(pod.at("/metadata/name").asText())
+                    .portForward(CLIENT_PORT, InetAddress.getLoopbackAddress(), 0));
+    return forward.getLocalAddress().getHostAddress() + ":" + forward.getLocalPort();
+  }
+
+  @Override
+  void signal(Container container, String signal) {
+    forProcesses(container, "kill -%s $p || :".formatted(signal));
+  }
+
+  @Override
+  void removeData(String member, Container container) {
+    forProcesses(container, "rm -rf /proc/$p/root/var/lib/kvorum/data");
+  }
+
+  private void forProcesses(Container container, String command) {
+    if (container.id().isEmpty()) {
+      return;
+    }
+    await(
+        "a shell runs on " + container.node(),
+        TrialCluster.SETTLES,
+        () -> !shellOn(container.node()).isEmpty());
+    String script = FOR_PROCESSES.formatted(command);
+    kubectl(
+        "exec",
+        "-n",
+        faults,
+        shellOn(container.node()),
+        "--",
+        "sh",
+        "-c",
+        script,
+        "sh",
+        container.id());
+  }
+
+  private String shellOn(String node) {
+    return get("/api/v1/namespaces/%s/pods?fieldSelector=spec.nodeName%%3D%s"
+            .formatted(faults, node))
+        .path("items")
+        .valueStream()
+        .filter(Kubernetes::serves)
+        .map(pod -> pod.at("/metadata/name").asText())
+        .findFirst()
+        .orElse("");
+  }
+
+  @Override
+  boolean canPowerOff() {
+    return !POWER_OFF.isEmpty();
+  }
+
+  @Override
+  void powerOff(String node) {
+    poweredOff.add(node);
+    mustSucceed(Program.command("sh", "-c", POWER_OFF + " \"$0\"", node));
+  }
+
+  /// Returns when the node's kubelet answers again.
+  @Override
+  void powerOn(String node) {
+    mustSucceed(Program.command("sh", "-c", POWER_ON + " \"$0\"", node));
+    poweredOff.remove(node);
+    String health = "/api/v1/nodes/%s/proxy/healthz".formatted(node);
+    await(
+        node + " is back",
+        TrialCluster.SETTLES,
+        () -> tryKubectl("", "get", "--raw", health).exitCode() == 0);
+  }
+
+  @Override
+  public void close() {
+    List.copyOf(poweredOff).forEach(this::powerOn);
+    client.close();
+    kubectl("delete", "namespace", namespace, faults, "--wait=false");
+    await(
+        "the namespace of the tests is gone",
+        TrialCluster.SETTLES,
+        () -> get("/api/v1/namespaces/" + namespace).isMissingNode());
+    closeProxy();
+  }
+}
