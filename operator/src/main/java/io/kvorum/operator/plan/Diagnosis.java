@@ -16,6 +16,9 @@ final class Diagnosis {
   /// With these a member ends whose log or state is damaged, or differs from that of the others.
   private static final Set<Integer> EXIT_DAMAGED = Set.of(66, 67);
 
+  /// With this a member ends that can't load one of its libraries. A new volume would not help.
+  private static final int EXIT_BROKEN_INSTALLATION = 69;
+
   private final Desired desired;
   private final List<String> provenTemplates;
 
@@ -128,6 +131,9 @@ final class Diagnosis {
     if (pod.ready()) {
       return new Verdict.NeverReplaced(
           "Kubernetes finds it ready and the operator cannot reach it");
+    }
+    if (pod.exitCode().orElse(0) == EXIT_BROKEN_INSTALLATION) {
+      return new Verdict.NeedsOwner("its image lacks a library, which its log names");
     }
     // Another version may take sound data for damaged.
     if (EXIT_DAMAGED.contains(pod.exitCode().orElse(0))

@@ -185,7 +185,7 @@ final class BadInputTest {
     }
     Path file = Files.createFile(folder.resolve("file"));
     assertRefused(
-        member, withTemporary(alone(member), file), 74, "the folder for temporary files, " + file);
+        member, withTemporary(alone(member), file), 69, "the folder for temporary files, " + file);
   }
 
   /// Without the native code that stands beside the jars.

@@ -3,11 +3,13 @@ package io.kvorum.node.server;
 import io.kvorum.node.server.backup.RestoreCommand;
 import io.kvorum.node.server.config.ExitCode;
 import io.kvorum.node.server.config.RelayConfigReader;
+import io.kvorum.node.server.config.StartFailure;
 import io.kvorum.node.server.logging.LogProvider;
 import io.kvorum.node.server.logging.Logs;
 import io.kvorum.node.server.peer.GrpcClusterProbe;
 import java.security.Security;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.LoggerFactory;
 
 /// One member of a store cluster as a program.
@@ -25,8 +27,10 @@ public final class Main {
     } catch (Throwable defect) {
       // Not thrown on: threads that run already would keep the process, and its ports.
       Logs.openIfClosed();
-      LoggerFactory.getLogger("node").error("a defect of the program", defect);
-      code = ExitCode.INTERNAL;
+      Optional<StartFailure> known = StopReasons.ofInstallation(defect);
+      LoggerFactory.getLogger("node")
+          .error(known.map(Throwable::getMessage).orElse("a defect of the program"), defect);
+      code = known.map(StartFailure::exitCode).orElse(ExitCode.INTERNAL);
     }
     ProcessEnd.now(code.code());
   }

@@ -90,7 +90,7 @@ final class Node {
     } catch (IOException e) {
       return lastWords(ExitCode.DISK_FAILED, "the disk failed", e);
     } catch (RuntimeException | Error e) {
-      return lastWords(ExitCode.INTERNAL, "a defect of the program", e);
+      return lastWords(e);
     }
   }
 
@@ -265,9 +265,14 @@ final class Node {
           lastWords(ExitCode.NEWER_DATA, "a newer version is needed: " + cause.getMessage(), null);
       case StopReason.Defect(StartFailure known) ->
           lastWords(known.exitCode(), known.getMessage(), null);
-      case StopReason.Defect(Throwable cause) ->
-          lastWords(ExitCode.INTERNAL, "a defect of the program", cause);
+      case StopReason.Defect(Throwable cause) -> lastWords(cause);
     };
+  }
+
+  private static ExitCode lastWords(Throwable unexpected) {
+    return StopReasons.ofInstallation(unexpected)
+        .map(known -> lastWords(known.exitCode(), known.getMessage(), null))
+        .orElseGet(() -> lastWords(ExitCode.INTERNAL, "a defect of the program", unexpected));
   }
 
   /// The one line that says why the run ends and what to do about it. From here on the end waits

@@ -10,6 +10,7 @@ import io.kvorum.node.server.config.ExitCode;
 import io.kvorum.node.server.config.StartFailure;
 import io.kvorum.node.server.store.StoreFailure;
 import java.io.UncheckedIOException;
+import java.util.Optional;
 
 /// Why a failure of a stage ends the member.
 final class StopReasons {
@@ -37,6 +38,20 @@ final class StopReasons {
       }
     }
     return new StopReason.Defect(failure);
+  }
+
+  /// What the installation lacks, if that is the cause of a failure: a native library or a class.
+  static Optional<StartFailure> ofInstallation(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof UnsatisfiedLinkError || cause instanceof ClassNotFoundException) {
+        return Optional.of(
+            new StartFailure(
+                ExitCode.BROKEN_INSTALLATION,
+                "a library is missing or cannot be loaded: " + cause.getMessage(),
+                failure));
+      }
+    }
+    return Optional.empty();
   }
 
   /// Whether what is damaged is the log, and not the state.
@@ -80,6 +95,7 @@ final class StopReasons {
                 case StopReason.Defect _ -> ExitCode.INTERNAL;
               };
         };
-    return new StartFailure(code, String.valueOf(failure.getMessage()), failure);
+    return ofInstallation(failure)
+        .orElseGet(() -> new StartFailure(code, String.valueOf(failure.getMessage()), failure));
   }
 }

@@ -24,6 +24,10 @@ public enum ExitCode {
       68,
       "log, state or cluster are of a newer version of the program: start that version again",
       "start the newer version again; nothing was changed"),
+  BROKEN_INSTALLATION(
+      69,
+      "a library of the program is missing or cannot be loaded; disk and data are not at fault",
+      "use a complete image or package for this machine's platform; keep the data directory"),
   INTERNAL(
       70,
       "a rule that must always hold does not: a defect of the program",

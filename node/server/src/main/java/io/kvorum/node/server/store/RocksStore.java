@@ -82,7 +82,7 @@ public final class RocksStore implements KvStore {
   public static void prepare() {
     try {
       RocksLibrary.load();
-    } catch (StoreFailure failure) {
+    } catch (UnsatisfiedLinkError failure) {
       LOG.debug("RocksDB's library is not loaded ahead of need", failure);
     }
   }
