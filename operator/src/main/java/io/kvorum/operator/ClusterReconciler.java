@@ -22,6 +22,7 @@ import io.kvorum.operator.act.Ownership;
 import io.kvorum.operator.act.Refusals;
 import io.kvorum.operator.observe.Applied;
 import io.kvorum.operator.observe.Observer;
+import io.kvorum.operator.observe.OpenShift;
 import io.kvorum.operator.observe.Sight;
 import io.kvorum.operator.plan.Decision;
 import io.kvorum.operator.plan.Latches;
@@ -82,6 +83,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
   private final KubernetesClient client;
   private final Clock clock = Clock.systemUTC();
   private final Informers informers = new Informers();
+  private final OpenShift openShift;
   private final Observer observer;
   private final Actor actor;
   private final Ownership ownership;
@@ -100,6 +102,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
 
   ClusterReconciler(KubernetesClient client, Stores stores, Options options) {
     this.client = client;
+    this.openShift = new OpenShift(client);
     this.renewals = new Renewals(options.renewals());
     var applied = new Applied();
     this.observer = new Observer(client, informers, stores, applied, clock);
@@ -136,6 +139,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
     List<Pod> pods = informers.pods(namespace, id.getName());
     Encryption encryption =
         bundles.computeIfAbsent(id, _ -> new Bundles(client)).keep(settings, pods, clock.instant());
+    settings = settings.onOpenShift(openShift.isHere());
     settings =
         lastSettings.merge(id, settings.trusting(encryption.authorities()), Settings::orIfChanged);
     Sight sight = observer.observe(cluster, settings, encryption, refused.at(clock.instant()));

@@ -67,7 +67,9 @@ public final class PodTemplate {
   /// The label of a node that names its zone.
   public static final String ZONE = "topology.kubernetes.io/zone";
 
-  private static final long USER = 65532;
+  /// User and group of Kvorum's images.
+  private static final long NOT_ROOT = 65532;
+
   private static final long DEFAULT_GRACE_SECONDS = 30;
 
   /// Seconds a member may take to replay its log before it counts as stuck.
@@ -175,7 +177,8 @@ public final class PodTemplate {
         .withTerminationGracePeriodSeconds(
             Objects.requireNonNullElse(
                 extra.terminationGracePeriodSeconds(), DEFAULT_GRACE_SECONDS))
-        .withSecurityContext(securityContext(extra))
+        .withSecurityContext(
+            Objects.requireNonNullElseGet(extra.securityContext(), this::securityContext))
         .withImagePullSecrets(pullSecrets())
         .withAffinity(Objects.requireNonNullElseGet(extra.affinity(), this::apart))
         .withNodeSelector(extra.nodeSelector())
@@ -459,20 +462,22 @@ public final class PodTemplate {
         .build();
   }
 
-  private static PodSecurityContext securityContext(PodTemplateSpec extra) {
-    return Objects.requireNonNullElseGet(
-        extra.securityContext(),
-        () ->
-            new PodSecurityContextBuilder()
-                .withRunAsNonRoot(true)
-                .withRunAsUser(USER)
-                .withRunAsGroup(USER)
-                .withFsGroup(USER)
-                .withFsGroupChangePolicy("OnRootMismatch")
-                .withNewSeccompProfile()
-                .withType("RuntimeDefault")
-                .endSeccompProfile()
-                .build());
+  /// OpenShift gives each namespace IDs of its own, and refuses a Pod that names others. Elsewhere
+  /// a new volume is root's, and becomes writable by `fsGroup`. The user is left to the image,
+  /// unless an image may say root: upstream etcd's does, and so may a sidecar's.
+  private PodSecurityContext securityContext() {
+    Long group = settings.openShift() ? null : NOT_ROOT;
+    Long user = settings.upstreamEtcd() || settings.podTemplate().spec() != null ? group : null;
+    return new PodSecurityContextBuilder()
+        .withRunAsNonRoot(true)
+        .withRunAsUser(user)
+        .withRunAsGroup(user)
+        .withFsGroup(group)
+        .withFsGroupChangePolicy("OnRootMismatch")
+        .withNewSeccompProfile()
+        .withType("RuntimeDefault")
+        .endSeccompProfile()
+        .build();
   }
 
   private List<LocalObjectReference> pullSecrets() {

@@ -55,16 +55,23 @@ public final class Settings {
   private final StoreClusterSpec spec;
   private final boolean tlsDefaults;
   private final String trust;
+  private final boolean openShift;
 
   /// Made once, when first asked for: it takes two Pods to build and hash.
   private @Nullable Desired desired;
 
   public Settings(Naming naming, String uid, StoreClusterSpec spec) {
-    this(naming, uid, spec, true, "");
+    this(naming, uid, spec, true, "", false);
   }
 
   private Settings(
-      Naming naming, String uid, StoreClusterSpec spec, boolean tlsDefaults, String trust) {
+      Naming naming,
+      String uid,
+      StoreClusterSpec spec,
+      boolean tlsDefaults,
+      String trust,
+      boolean openShift) {
+    this.openShift = openShift;
     this.tlsDefaults = tlsDefaults;
     this.trust = trust;
     this.naming = naming;
@@ -84,7 +91,8 @@ public final class Settings {
         Objects.requireNonNullElse(metadata.getUid(), ""),
         cluster.getSpec(),
         hasTlsDefaults(cluster, volumes),
-        "");
+        "",
+        false);
   }
 
   /// A cluster that has not answered yet may be taking over the data of an earlier one, whose
@@ -120,6 +128,7 @@ public final class Settings {
             && spec.equals(next.spec)
             && tlsDefaults == next.tlsDefaults
             && trust.equals(next.trust)
+            && openShift == next.openShift
         ? this
         : next;
   }
@@ -127,7 +136,22 @@ public final class Settings {
   /// The same, with what identifies the authorities that members are given now.
   public Settings trusting(String authorities) {
     return new Settings(
-        naming, uid, spec, tlsDefaults, authorities.isEmpty() ? "" : Content.hash(authorities));
+        naming,
+        uid,
+        spec,
+        tlsDefaults,
+        authorities.isEmpty() ? "" : Content.hash(authorities),
+        openShift);
+  }
+
+  /// The same on OpenShift, or on another Kubernetes.
+  public Settings onOpenShift(boolean openShift) {
+    return new Settings(naming, uid, spec, tlsDefaults, trust, openShift);
+  }
+
+  /// Whether Kubernetes itself gives each Pod a user and a group for its volumes.
+  boolean openShift() {
+    return openShift;
   }
 
   /// What of these settings shapes a Pod, as a text for the status.
@@ -142,7 +166,7 @@ public final class Settings {
   /// The settings that Pods were made with when `podText` said this.
   public Settings ofPodText(String text) {
     OfPod pod = Serialization.unmarshal(text, OfPod.class);
-    return new Settings(naming, uid, pod.spec(), tlsDefaults, pod.trust());
+    return new Settings(naming, uid, pod.spec(), tlsDefaults, pod.trust(), openShift);
   }
 
   /// The part of the spec that shapes Pods, with this in place of `spec.tls`.

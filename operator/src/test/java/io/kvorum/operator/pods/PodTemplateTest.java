@@ -65,6 +65,32 @@ final class PodTemplateTest {
             StoreCluster.class));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "false, ghcr.io/kvorum/store,     , 65532",
+    "false, quay.io/coreos/etcd, 65532, 65532",
+    "true,  ghcr.io/kvorum/store,     ,",
+    "true,  quay.io/coreos/etcd,      ,"
+  })
+  void pod_namesOnlyTheIdsThatNobodyElseGivesIt(
+      boolean openShift, String repository, Long user, Long volumeGroup) {
+    Settings settings = cluster(1, "{version: '1', image: {repository: " + repository + "}}", "{}");
+    // A lost Pod may be made from the text in the status.
+    Settings restored = settings.onOpenShift(openShift).trusting("").ofPodText(settings.podText());
+    var context = podOfAnEarlierOperator(restored).getSpec().getSecurityContext();
+    assertThat(context.getRunAsNonRoot()).isTrue();
+    assertThat(context.getRunAsUser()).isEqualTo(user);
+    assertThat(context.getRunAsGroup()).isEqualTo(user);
+    assertThat(context.getFsGroup()).isEqualTo(volumeGroup);
+  }
+
+  @Test
+  void sidecarWhoseImageSaysRoot_getsAUser() {
+    String spec = "{version: '1', podTemplate: {spec: {containers: [{name: a, image: busybox}]}}}";
+    Pod pod = podOfAnEarlierOperator(cluster(1, spec, "{}"));
+    assertThat(pod.getSpec().getSecurityContext().getRunAsUser()).isEqualTo(65532);
+  }
+
   @Test
   void clusterFromBeforeEncryption_keepsItsPods_untilItIsEdited() {
     String spec = "{version: '1', tls: {}}";

@@ -1,0 +1,33 @@
+package io.kvorum.operator.observe;
+
+import io.fabric8.kubernetes.api.model.APIGroupList;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import org.jspecify.annotations.Nullable;
+
+/// Tells whether this Kubernetes is OpenShift, by its list of API groups. Everybody may read that.
+public final class OpenShift {
+
+  /// The group of the security context constraints, which assign user IDs.
+  private static final String GROUP = "security.openshift.io";
+
+  private final KubernetesClient client;
+
+  /// Null until Kubernetes has answered.
+  private @Nullable Boolean here;
+
+  public OpenShift(KubernetesClient client) {
+    this.client = client;
+  }
+
+  /// A question that fails is thrown, and asked again at the next call: a guess would give Pods
+  /// that are refused, or volumes that can't be written.
+  public synchronized boolean isHere() {
+    if (here == null) {
+      APIGroupList list = client.getApiGroups();
+      here =
+          list != null
+              && list.getGroups().stream().anyMatch(group -> GROUP.equals(group.getName()));
+    }
+    return here;
+  }
+}

@@ -1,0 +1,37 @@
+package io.kvorum.operator.observe;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
+import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// How OpenShift is told from another Kubernetes.
+@EnableKubernetesMockClient(https = false)
+final class OpenShiftTest {
+
+  @SuppressWarnings("NullAway.Init") // The extension fills both in.
+  private KubernetesMockServer server;
+
+  @SuppressWarnings("NullAway.Init")
+  private KubernetesClient client;
+
+  @ParameterizedTest
+  @CsvSource({"security.openshift.io, true", "route.openshift.io, false"})
+  void answer_isKept_butAFailureIsNot(String group, boolean here) {
+    String list =
+        "{\"kind\":\"APIGroupList\",\"apiVersion\":\"v1\",\"groups\":[{\"name\":\"%s\"}]}";
+    server.expect().withPath("/apis").andReturn(403, "").once();
+    server.expect().withPath("/apis").andReturn(200, list.formatted(group)).once();
+    server.expect().withPath("/apis").andReturn(403, "").always();
+
+    var openShift = new OpenShift(client);
+    assertThatThrownBy(openShift::isHere).isInstanceOf(KubernetesClientException.class);
+    assertThat(openShift.isHere()).isEqualTo(here);
+    assertThat(openShift.isHere()).isEqualTo(here);
+  }
+}
