@@ -26,6 +26,7 @@
     <module>e2e/localkube</module>
     <module>e2e/bench</module>
     <module>packaging/deb</module>
+    <module>packaging/images</module>
   </modules>
 
   <properties>
@@ -40,6 +41,7 @@
     <bouncycastle.version>1.82</bouncycastle.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <cel.version>0.13.1</cel.version>
+    <commons-compress.version>1.28.0</commons-compress.version>
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <errorprone.version>2.50.0</errorprone.version>
     <fabric8.version>7.5.2</fabric8.version>
@@ -48,6 +50,7 @@
     <jackson.version>2.20.0</jackson.version>
     <javaoperatorsdk.version>5.2.3</javaoperatorsdk.version>
     <jetcd.version>0.8.6</jetcd.version>
+    <jib.version>0.28.1</jib.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
@@ -62,6 +65,7 @@
     <rocksdb.version>11.8.1</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.5</snakeyaml.version>
+    <xz.version>1.12</xz.version>
 
     <!-- Maven plugins -->
     <google-java-format.version>2.0.0</google-java-format.version>

@@ -1,4 +1,4 @@
-# Makes the start-up caches of a folder of programs. Sourced by the launcher.
+# Makes the start-up caches of a folder of programs. Sourced by the launcher, and when images are made.
 #
 # A cache holds what the JVM learned from one process: its classes, loaded and linked, and how hot code behaved, by which later
 # processes compile it soon. What that process never did starts slowly everywhere. So it does what members do: it founds a
@@ -11,6 +11,16 @@ rehearse_flags=(-XX:Tier0InvokeNotifyFreqLog=5 -XX:Tier3InvocationThreshold=30 -
 exercise_flags=(-XX:Tier4InvocationThreshold=5000 -XX:Tier4MinInvocationThreshold=600 -XX:Tier4CompileThreshold=15000
   -XX:Tier4BackEdgeThreshold=40000)
 
+# Waits at most $1 seconds for a command to succeed, asking ten times a second.
+await() {
+  local end=$((SECONDS + $1))
+  shift
+  until "$@"; do
+    [ $SECONDS -lt $end ] || return 1
+    read -rt 0.1 <> <(:) || :
+  done
+}
+
 # Makes NAME.aot for the programs in the folder $1. The work is $2: `rehearse`, some seconds, or `exercise`, a minute, in which
 # compilers learn, too. The load programs are those of the same folder, or else of the last build.
 # Programs run without caches, so a failure is only told; what a JVM that fails leaves behind goes with the folder.
@@ -18,7 +28,6 @@ train() {
   local programs=$1 work=$2 tools=$1 folder net pids=() name works=
   local -n learning_flags=${work}_flags
   rm -f "$programs"/*.aot
-  lighten "$programs"
   [ -e "$tools/bench.classpath" ] || tools=$dist/current
   folder=$(mktemp -d)
   trap 'kill -KILL "${pids[@]}" 2>/dev/null || :; rm -rf "$folder"' EXIT
@@ -144,6 +153,7 @@ load() {
 }
 
 # Makes the caches of the operator and of localkube in the folder $1, after `train`: they learn from an `up` with its sample.
+# A program that the folder lacks is taken from the last build, and learns nothing.
 train_kubernetes() {
   local programs=$1 folder pid= name
   folder=$(mktemp -d)
@@ -152,8 +162,8 @@ train_kubernetes() {
   printf 'kvorum: preparing fast starts: the operator at work\n' >&2
   # A project of its own, by whose launcher localkube starts its Pods.
   ln -s "$root/manifests" "$folder"
-  printf '%s\n' "#!$BASH" "root=${folder@Q}" "$(declare -p programs JAVA_HOME {node,operator,localkube}_flags)" \
-    "$(declare -f run learner)" 'learner "$@"' >"$folder/kvorum"
+  printf '%s\n' "#!$BASH" "root=${folder@Q}" "$(declare -p programs dist JAVA_HOME {node,operator,localkube}_flags)" \
+    "$(declare -f java_arguments run learner)" 'learner "$@"' >"$folder/kvorum"
   chmod +x "$folder/kvorum"
   setpriv --pdeathsig KILL "$folder/kvorum" localkube up --port 0 --state-dir "$folder/state" </dev/null >"$folder/log" 2>&1 9>&- &
   pid=$!
@@ -161,6 +171,7 @@ train_kubernetes() {
   kill -TERM $pid 2>/dev/null || :
   wait $pid || :
   for name in operator localkube; do
+    [ -e "$programs/$name.classpath" ] || continue
     {
       grep -qsx yes "$folder/state/server/ready" && (cd "$folder" && ./kvorum $name --create) >>"$folder/log" 2>&1 \
         && mv "$folder/$name.aot" "$programs" \
@@ -180,8 +191,9 @@ formed_or_ended() {
 # because a Pod that is told to end has half a minute.
 learner() {
   local -n its_flags=$1_flags
-  local mode=(-XX:AOTMode=record)
-  [ "$1" != node ] || run "$programs" node io.kvorum.node.server.Main "${its_flags[@]}" -- "${@:2}"
-  [ "$2" != --create ] || mode=(-XX:AOTMode=create -XX:AOTCache="$root/$1.aot")
-  run "$programs" "$1" "io.kvorum.$1.Main" "${its_flags[@]}" "${mode[@]}" -XX:AOTConfiguration="$root/$1.notes" -- "${@:2}"
+  local from=$programs main=io.kvorum.$1.Main mode=(-XX:AOTMode=record -XX:AOTConfiguration="$root/$1.notes")
+  [ "$2" != --create ] || mode=(-XX:AOTMode=create "${mode[1]}" -XX:AOTCache="$root/$1.aot")
+  [ "$1" != node ] || main=io.kvorum.node.server.Main mode=()
+  [ -e "$from/$1.classpath" ] || from=$dist/current mode=()
+  run "$from" "$1" "$main" "${its_flags[@]}" "${mode[@]}" -- "${@:2}"
 }

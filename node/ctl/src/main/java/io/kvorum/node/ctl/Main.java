@@ -18,6 +18,9 @@ import java.util.Map;
 /// On Linux the bytes themselves stand in /proc, so they are taken from there.
 public final class Main {
 
+  /// Set in the image, where the command is a `#!` file: the kernel passes that file's path first.
+  private static final String STARTED_BY_FILE = "kvorum.started-by-file";
+
   private Main() {}
 
   public static void main(String[] args) {
@@ -27,7 +30,9 @@ public final class Main {
             new Output(new FileOutputStream(FileDescriptor.out)),
             new Output(new FileOutputStream(FileDescriptor.err)),
             environment());
-    Interrupts.exit(Ctl.run(words(args), console));
+    List<String> words = words(args);
+    int first = Boolean.getBoolean(STARTED_BY_FILE) ? 1 : 0;
+    Interrupts.exit(Ctl.run(words.subList(first, words.size()), console));
   }
 
   private static List<String> words(String[] args) {

@@ -1,6 +1,8 @@
 package io.kvorum.node.ctl;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -32,7 +34,8 @@ final class RestoreProgram {
       throw Failure.error(
           "the member's program is not known here: run it with restore-snapshot and these flags");
     }
-    var words = new ArrayList<String>(List.of(root + "/kvorum", "node", "restore-snapshot"));
+    var words = new ArrayList<String>(member(root));
+    words.add("restore-snapshot");
     for (Flag flag : flags) {
       if (invocation.flags().isSet(flag.name())) {
         words.add("--" + flag.name() + "=" + invocation.flags().text(flag.name()));
@@ -43,5 +46,13 @@ final class RestoreProgram {
     if (new ProcessBuilder(words).inheritIO().start().onExit().join().exitValue() != 0) {
       throw Failure.error("");
     }
+  }
+
+  /// The words that start a member. An image has no launcher, but a file of the JVM's arguments.
+  private static List<String> member(String root) {
+    Path arguments = Path.of(root, "node.args");
+    return Files.exists(arguments)
+        ? List.of(System.getProperty("java.home") + "/bin/java", "@" + arguments)
+        : List.of(root + "/kvorum", "node");
   }
 }

@@ -1,0 +1,92 @@
+package io.kvorum.suite.packaging;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kvorum.testkit.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/// A container under runc, confined as OpenShift confines one: a user that the image does not know,
+/// no capabilities, a read-only root. Its volume, /data, is not executable, and /tmp is not
+/// writable. It has this machine's network.
+final class Container implements AutoCloseable {
+
+  static final int USER = 1_000_730_417;
+
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  private static final String BUNDLE =
+      """
+      {"ociVersion": "1.0.2",
+       "root": {"path": "%s", "readonly": true},
+       "process": {"user": {"uid": %d, "gid": 0}, "cwd": "/", "noNewPrivileges": true,
+                   "capabilities": {}, "args": %s, "env": %s},
+       "mounts": [
+         {"destination": "/proc", "type": "proc", "source": "proc"},
+         {"destination": "/dev", "type": "tmpfs", "source": "tmpfs", "options": ["mode=755"]},
+         {"destination": "/data", "source": "%s", "options": ["bind", "noexec"]}],
+       "linux": {"namespaces": [{"type": "pid"}, {"type": "mount"}]}}
+      """;
+
+  private final String name = "kvorum-test-" + UUID.randomUUID();
+  private final UnpackedImage image;
+  private final Path folder;
+
+  /// What runc needs and the volume go into `folder`.
+  Container(UnpackedImage image, Path folder) throws IOException {
+    if (!Files.getAttribute(folder, "unix:uid").equals(0)) {
+      Program.leaveOut("only root starts containers");
+    }
+    this.image = image;
+    this.folder = folder;
+    Files.createDirectory(volume());
+    Files.setPosixFilePermissions(volume(), PosixFilePermissions.fromString("rwxrwxr-x"));
+  }
+
+  Path volume() {
+    return folder.resolve("data");
+  }
+
+  /// The image's entry point with these arguments, and with these options for the JVM.
+  Program.Launch launch(String javaOptions, String... arguments) throws IOException {
+    List<String> words = texts(image.configuration().at("/config/Entrypoint"));
+    words.addAll(List.of(arguments));
+    List<String> environment = texts(image.configuration().at("/config/Env"));
+    environment.add("JAVA_TOOL_OPTIONS=" + javaOptions);
+    Files.writeString(
+        folder.resolve("config.json"),
+        BUNDLE.formatted(
+            image.root(),
+            USER,
+            JSON.writeValueAsString(words),
+            JSON.writeValueAsString(environment),
+            volume()));
+    return runc("run", "--bundle", folder.toString(), name);
+  }
+
+  /// One more process in it, as by `kubectl exec`.
+  Program.Launch exec(String... command) {
+    return runc("exec", name).with(command);
+  }
+
+  private Program.Launch runc(String... arguments) {
+    return Program.command("runc", "--root", folder.resolve("state").toString()).with(arguments);
+  }
+
+  private static List<String> texts(JsonNode array) {
+    var texts = new ArrayList<String>();
+    array.forEach(item -> texts.add(item.asText()));
+    return texts;
+  }
+
+  @Override
+  public void close() {
+    runc("delete", "--force", name).run(Duration.ofMinutes(2));
+  }
+}

@@ -1,0 +1,19 @@
+# The same images for a pipeline that wants a container engine. `./kvorum images` gathers the files; then:
+#
+#   docker build -f packaging/images/Dockerfile --target store -t REGISTRY/store:VERSION target/images/files
+#   docker build -f packaging/images/Dockerfile --target operator -t REGISTRY/operator:VERSION target/images/files
+#
+# Do not let the engine rewrite the times of files: the JVM would then ignore its start-up cache.
+FROM scratch AS store
+ARG TARGETARCH
+COPY store-${TARGETARCH}/ /
+ENV LC_ALL=C.UTF-8 PATH=/usr/local/bin:/usr/bin:/bin:/opt/kvorum/java/bin ROCKSDB_MUSL_LIBC=false
+USER 65532:65532
+ENTRYPOINT ["/opt/kvorum/java/bin/java", "@/opt/kvorum/node.args"]
+
+FROM scratch AS operator
+ARG TARGETARCH
+COPY operator-${TARGETARCH}/ /
+ENV LC_ALL=C.UTF-8 PATH=/usr/local/bin:/usr/bin:/bin:/opt/kvorum/java/bin ROCKSDB_MUSL_LIBC=false
+USER 65532:65532
+ENTRYPOINT ["/opt/kvorum/java/bin/java", "@/opt/kvorum/operator.args"]

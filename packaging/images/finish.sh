@@ -1,0 +1,35 @@
+#!/usr/bin/env bash
+# Finishes the programs of an image: makes their start-up caches, and writes NAME.args with the JVM's arguments for each.
+# `./kvorum images` calls it: finish.sh FOLDER_OF_THE_IMAGE FOLDER_IN_THE_IMAGE none|short|long NAME...
+set -euo pipefail
+
+root=$(readlink -f "${BASH_SOURCE[0]}") root=${root%/*/*/*}
+dist=$root/target/dist
+home=$2 image=$1$2 training=$3 names=("${@:4}")
+# What is meant for the programs on this machine stays out of the image.
+unset KVORUM_JAVA_OPTS
+# shellcheck source=packaging/programs.sh
+. "$root/packaging/programs.sh"
+# shellcheck source=packaging/training.sh
+. "$root/packaging/training.sh"
+
+case ${names[0]}:$training in
+  *:none) ;;
+  node:short) train "$image" rehearse ;;
+  node:long) train "$image" exercise ;;
+  operator:*) train_kubernetes "$image" ;;
+esac
+
+root=$home
+for name in "${names[@]}"; do
+  [ "$training" = none ] || [ -e "$image/$name.aot" ]
+  case $name in
+    node) flags=(io.kvorum.node.server.Main "${node_flags[@]}") ;;
+    ctl) flags=(io.kvorum.node.ctl.Main "${ctl_flags[@]}" -Dkvorum.started-by-file=true) ;;
+    operator) flags=(io.kvorum.operator.Main "${operator_flags[@]}") ;;
+  esac
+  # A cache also holds a little machine code, made for the processor that built it. An image runs on others.
+  java_arguments "$image" "$name" "${flags[@]}" -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching
+  printf '%s\n' "${arguments[@]//"$image"/$home}" >"$image/$name.args"
+  rm "$image/$name.classpath"
+done

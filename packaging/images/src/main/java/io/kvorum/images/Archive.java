@@ -1,0 +1,132 @@
+package io.kvorum.images;
+
+import com.google.cloud.tools.jib.api.CacheDirectoryCreationException;
+import com.google.cloud.tools.jib.api.Containerizer;
+import com.google.cloud.tools.jib.api.ImageReference;
+import com.google.cloud.tools.jib.api.Jib;
+import com.google.cloud.tools.jib.api.JibContainerBuilder;
+import com.google.cloud.tools.jib.api.RegistryException;
+import com.google.cloud.tools.jib.api.RegistryImage;
+import com.google.cloud.tools.jib.api.TarImage;
+import com.google.cloud.tools.jib.api.buildplan.AbsoluteUnixPath;
+import com.google.cloud.tools.jib.api.buildplan.FileEntriesLayer;
+import com.google.cloud.tools.jib.api.buildplan.FilePermissions;
+import com.google.cloud.tools.jib.api.buildplan.ImageFormat;
+import com.google.cloud.tools.jib.global.JibSystemProperties;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
+
+/// The OCI archive of one image for one platform, in the folder `output`.
+record Archive(Path output, Image image, Platform platform, String version) {
+
+  /// The time of every file, so that a layer whose files are the same has the same digest.
+  static final Instant FILE_TIME = Instant.parse("2026-01-01T00:00:00Z");
+
+  /// From what changes seldom to what changes with every build.
+  private enum Layer {
+    SYSTEM,
+    JAVA,
+    LIBRARIES,
+    PROGRAMS
+  }
+
+  Path file() {
+    return output.resolve(image + "-" + platform + ".tar");
+  }
+
+  /// The folder with the image's files, which the Dockerfile copies as well.
+  Path root() {
+    return output.resolve("files").resolve(image + "-" + platform);
+  }
+
+  /// The name that a runtime gives the image when it imports the archive.
+  ImageReference name() {
+    return ImageReference.of("ghcr.io", "kvorum/" + image, version);
+  }
+
+  /// Packs the files of `root`, on top of the base image if there is one.
+  ///
+  /// @param scratch must be new: Jib takes a file of a known name and time for unchanged
+  void write(@Nullable ImageReference base, boolean insecure, Path scratch) throws IOException {
+    JibContainerBuilder builder =
+        base == null
+            ? Jib.fromScratch()
+            : Jib.from(
+                RegistryImage.named(base).addCredentialRetriever(Registry.credentials(base)));
+    builder
+        .setFormat(ImageFormat.OCI)
+        .setPlatforms(
+            Set.of(
+                new com.google.cloud.tools.jib.api.buildplan.Platform(
+                    platform.toString(), "linux")))
+        .setFileEntriesLayers(layers())
+        .setCreationTime(FILE_TIME)
+        .setUser(Image.USER)
+        .setEnvironment(Image.environment())
+        .setEntrypoint(image.entryPoint())
+        .addLabel("org.opencontainers.image.title", "kvorum-" + image)
+        .addLabel("org.opencontainers.image.description", image.description())
+        .addLabel("org.opencontainers.image.version", version);
+    System.setProperty(JibSystemProperties.SEND_CREDENTIALS_OVER_HTTP, Boolean.toString(insecure));
+    try {
+      builder.containerize(
+          Containerizer.to(TarImage.at(file()).named(name()))
+              .setToolName("kvorum images")
+              .setToolVersion(version)
+              .setAllowInsecureRegistries(insecure)
+              .setBaseImageLayersCache(scratch)
+              .setApplicationLayersCache(scratch));
+    } catch (RegistryException | ExecutionException | CacheDirectoryCreationException e) {
+      String from = base == null ? "" : " from the base image " + base;
+      throw new Failure("cannot make " + file() + from + ": " + e.getMessage(), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new Failure("interrupted while writing " + file(), e);
+    }
+  }
+
+  private List<FileEntriesLayer> layers() throws IOException {
+    Map<Layer, FileEntriesLayer.Builder> layers = new EnumMap<>(Layer.class);
+    for (Path file : Folders.walk(root())) {
+      String path = root().relativize(file).toString();
+      // Jib adds the folders above a file by itself.
+      if (!Files.isDirectory(file) || path.equals("tmp")) {
+        layers
+            .computeIfAbsent(
+                layerOf(path),
+                layer -> FileEntriesLayer.builder().setName(layer.name().toLowerCase(Locale.ROOT)))
+            .addEntry(file, AbsoluteUnixPath.get("/" + path), permissions(file), FILE_TIME);
+      }
+    }
+    return layers.values().stream().map(FileEntriesLayer.Builder::build).toList();
+  }
+
+  private Layer layerOf(String path) {
+    if (path.startsWith(Image.JAVA + "/")) {
+      return Layer.JAVA;
+    }
+    if (path.startsWith(Image.HOME + "/lib/") && !path.endsWith("-" + version + ".jar")) {
+      return Layer.LIBRARIES;
+    }
+    return path.startsWith(Image.HOME) || path.startsWith("usr/local/")
+        ? Layer.PROGRAMS
+        : Layer.SYSTEM;
+  }
+
+  /// Root owns everything and every user may read it. The only folder is /tmp.
+  private static FilePermissions permissions(Path file) {
+    if (Files.isDirectory(file)) {
+      return FilePermissions.fromOctalString("777");
+    }
+    return FilePermissions.fromOctalString(Files.isExecutable(file) ? "755" : "644");
+  }
+}

@@ -1,0 +1,59 @@
+package io.kvorum.images;
+
+import java.util.List;
+import java.util.Locale;
+
+/// A kind of processor that images are made for.
+enum Platform {
+  AMD64("amd64", "x86_64-linux-gnu", "lib64/ld-linux-x86-64.so.2", "linux64", "x86_64"),
+  ARM64("aarch64", "aarch64-linux-gnu", "lib/ld-linux-aarch64.so.1", "linux-aarch64", "aarch_64");
+
+  /// A native library of the member, in the jar whose name fits the glob `jar`.
+  record NativeLibrary(String jar, String entry) {}
+
+  private final String javaName;
+  private final String triplet;
+  private final String loader;
+  private final String rocksName;
+  private final String mavenName;
+
+  Platform(String javaName, String triplet, String loader, String rocksName, String mavenName) {
+    this.javaName = javaName;
+    this.triplet = triplet;
+    this.loader = loader;
+    this.rocksName = rocksName;
+    this.mavenName = mavenName;
+  }
+
+  /// Whether this machine runs its programs.
+  boolean isThisMachine() {
+    return javaName.equals(System.getProperty("os.arch"));
+  }
+
+  /// Debian's folder of shared libraries.
+  String libraries() {
+    return "usr/lib/" + triplet;
+  }
+
+  /// Where programs expect the dynamic loader.
+  String loader() {
+    return loader;
+  }
+
+  List<NativeLibrary> nativeLibraries() {
+    return List.of(
+        new NativeLibrary("rocksdbjni-*.jar", "librocksdbjni-" + rocksName + ".so"),
+        new NativeLibrary(
+            "netty-transport-native-epoll-*-linux-" + mavenName + ".jar",
+            "META-INF/native/libnetty_transport_native_epoll_" + mavenName + ".so"),
+        new NativeLibrary(
+            "AmazonCorrettoCryptoProvider-*-linux-" + mavenName + ".jar",
+            "com/amazon/corretto/crypto/provider/libamazonCorrettoCryptoProvider.so"));
+  }
+
+  /// Its name in OCI and in Debian.
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,120 @@
+package io.kvorum.images;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/// What a JVM and RocksDB need of an operating system, taken from Debian's packages: some shared
+/// libraries, a locale and the public authorities. No program is among it.
+final class SystemFiles {
+
+  private static final List<String> PACKAGES =
+      List.of(
+          "base-files",
+          "ca-certificates",
+          "gcc-14-base",
+          "libc-bin",
+          "libc6",
+          "libgcc-s1",
+          "libstdc++6",
+          "zlib1g");
+
+  private static final String AUTHORITIES = "usr/share/ca-certificates";
+
+  private static final Pattern WANTED =
+      Pattern.compile(
+          String.join(
+              "|",
+              "etc/debian_version",
+              "usr/lib/os-release",
+              "usr/lib/[^/]+-linux-gnu/[^/]+\\.so[.0-9]*",
+              "usr/lib/locale/C.utf8/.*",
+              "usr/share/common-licenses/.*",
+              "usr/share/doc/[^/]+/copyright",
+              AUTHORITIES + "/.*"));
+
+  private SystemFiles() {}
+
+  /// Adds them to the folder `root`, which has the Java runtime already.
+  static void add(Debian debian, Platform platform, Path root) throws IOException {
+    for (String name : PACKAGES) {
+      DebianPackage found = debian.fetch(name);
+      found.unpack(root, WANTED.asMatchPredicate());
+      found.register(root);
+    }
+    keepLinkedNames(root.resolve(platform.libraries()));
+    Path loader = root.resolve(platform.loader());
+    Files.createDirectories(loader.getParent());
+    Files.copy(root.resolve(platform.libraries()).resolve(loader.getFileName()), loader);
+    Folders.makeExecutable(loader);
+    Files.copy(root.resolve("usr/lib/os-release"), root.resolve("etc/os-release"));
+    Folders.write(root.resolve("etc/nsswitch.conf"), "hosts: files dns\n");
+    trustPublicAuthorities(root);
+  }
+
+  /// Jib's layers hold no links. The loader asks for the link's name, so the library moves there.
+  private static void keepLinkedNames(Path folder) throws IOException {
+    for (Path file : Folders.walk(folder)) {
+      if (Files.isSymbolicLink(file)) {
+        Files.move(file.toRealPath(), file, StandardCopyOption.REPLACE_EXISTING);
+      }
+    }
+  }
+
+  /// The JDK's own list may hold the private authorities of the machine that builds.
+  private static void trustPublicAuthorities(Path root) throws IOException {
+    Path list = root.resolve(Image.JAVA).resolve("lib/security/cacerts");
+    Files.deleteIfExists(list);
+    try (OutputStream out = Files.newOutputStream(list)) {
+      var store = KeyStore.getInstance("PKCS12");
+      store.load(null, null);
+      for (Path file : Folders.walk(root.resolve(AUTHORITIES))) {
+        if (Files.isRegularFile(file)) {
+          try (InputStream in = Files.newInputStream(file)) {
+            store.setCertificateEntry(
+                file.getFileName().toString(),
+                CertificateFactory.getInstance("X.509").generateCertificate(in));
+          }
+        }
+      }
+      store.store(out, null);
+    } catch (GeneralSecurityException e) {
+      throw new Failure("cannot read the certificates of Debian's ca-certificates: " + e, e);
+    }
+    Folders.delete(root.resolve(AUTHORITIES));
+  }
+
+  /// Has the image's own loader look for every library that the files in `root` need. A JDK that
+  /// was built for another distribution may need more than is there.
+  static void checkLibraries(Platform platform, Path root) throws IOException {
+    Path java = root.resolve(Image.JAVA);
+    String path = "%s:%s/lib:%2$s/lib/server".formatted(root.resolve(platform.libraries()), java);
+    String remedy =
+        ". Build with Eclipse Temurin as JAVA_HOME, or name an image that fits by --base";
+    for (Path file : Folders.walk(root.resolve(Image.HOME))) {
+      if (!file.toString().endsWith(".so")) {
+        continue;
+      }
+      String loader = root.resolve(platform.loader()).toString();
+      String task = "load " + root.relativize(file) + " with the image's libraries";
+      Optional<String> foreign =
+          Command.run(
+                  task + remedy, List.of(loader, "--library-path", path, "--list", file.toString()))
+              .lines()
+              .filter(line -> line.contains(" => ") && !line.contains(" => " + root))
+              .findFirst();
+      if (foreign.isPresent()) {
+        throw new Failure("cannot " + task + ", which lack " + foreign.get().strip() + remedy);
+      }
+    }
+  }
+}
