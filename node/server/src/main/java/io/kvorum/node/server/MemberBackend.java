@@ -255,7 +255,8 @@ final class MemberBackend implements Backend, WatchSource, MemberStatus {
           pending,
           draining,
           view.keys(),
-          view.accounts().revision());
+          view.accounts().revision(),
+          view.featureLevel());
     }
   }
 

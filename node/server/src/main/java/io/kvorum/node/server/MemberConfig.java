@@ -1,5 +1,6 @@
 package io.kvorum.node.server;
 
+import io.kvorum.node.core.kv.Kv;
 import io.kvorum.node.server.config.AuthSettings;
 import io.kvorum.node.server.tls.AcceptingTls;
 import java.net.InetSocketAddress;
@@ -127,6 +128,7 @@ public record MemberConfig(
   /// @param strictReconfiguration refuse membership changes that endanger the quorum
   /// @param catchUpEntries entries kept in the log for slow followers
   /// @param retention how much history stays without anybody asking for a compaction
+  /// @param maxFeatureLevel the highest feature level that this member agrees to; 0: any it knows
   public record Limits(
       long quotaBytes,
       int maxRequestBytes,
@@ -134,7 +136,16 @@ public record MemberConfig(
       int maxLearners,
       boolean strictReconfiguration,
       int catchUpEntries,
-      Retention retention) {}
+      Retention retention,
+      int maxFeatureLevel) {
+
+    /// The level that the member publishes. The cluster rises to the lowest of its members'.
+    int offeredFeatureLevel() {
+      return maxFeatureLevel == 0
+          ? Kv.MAX_FEATURE_LEVEL
+          : Math.min(maxFeatureLevel, Kv.MAX_FEATURE_LEVEL);
+    }
+  }
 
   /// When a member compares its state with those of the others.
   ///

@@ -44,7 +44,8 @@ public interface MemberStatus {
       int pendingProposals,
       boolean draining,
       long keys,
-      long authRevision) {
+      long authRevision,
+      int featureLevel) {
     public boolean leader() {
       return leaderId == memberId;
     }

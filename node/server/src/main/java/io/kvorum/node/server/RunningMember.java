@@ -5,7 +5,6 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.kvorum.node.core.kv.Compaction;
-import io.kvorum.node.core.kv.Kv;
 import io.kvorum.node.core.kv.View;
 import io.kvorum.node.core.lease.LeaseSettings;
 import io.kvorum.node.core.lease.Lessor;
@@ -398,7 +397,7 @@ public final class RunningMember implements Member {
             config.identity().name(),
             config.advertiseClientUrls(),
             config.versions().api(),
-            Kv.MAX_FEATURE_LEVEL);
+            limits.offeredFeatureLevel());
     return new Replica(
         replicaConfig,
         raft,
@@ -489,7 +488,7 @@ public final class RunningMember implements Member {
                         config.versions().api(),
                         new Defragmentation(
                             () -> home.current().store().defragment(), backend.counters())),
-                    new VersionTrailer(Version.product())),
+                    new VersionTrailer(Version.product(), backend::featureLevel)),
             authentication.service(admission),
             new HealthStatusManager().getHealthService());
     return Stream.concat(own, concurrency.services().stream())

@@ -465,7 +465,7 @@ class AuthTest {
   void usersReachAMemberWithASnapshot() throws Exception {
     try (var cluster = LocalCluster.of(folder, 3)) {
       cluster.withLimits(
-          new MemberConfig.Limits(0, 1_572_864, 128, 1, true, 5, new Retention.Everything()));
+          new MemberConfig.Limits(0, 1_572_864, 128, 1, true, 5, new Retention.Everything(), 0));
       cluster.nodes().forEach(LocalCluster.Node::found);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
       LocalCluster.Node late = cluster.node(3);

@@ -46,7 +46,7 @@ public final class LocalCluster implements AutoCloseable {
   private final Path folder;
   private final List<Node> nodes = new ArrayList<>();
   private MemberConfig.Limits limits =
-      new MemberConfig.Limits(0, 1_572_864, 128, 1, true, 5_000, new Retention.Everything());
+      new MemberConfig.Limits(0, 1_572_864, 128, 1, true, 5_000, new Retention.Everything(), 0);
 
   private Duration requestTimeout = Duration.ofMillis(5_400);
   private MemberConfig.Comparisons comparisons =

@@ -42,7 +42,7 @@ final class MaintenanceTest {
     LocalCluster cluster =
         LocalCluster.of(folder, 1)
             .withLimits(
-                new MemberConfig.Limits(quotaBytes, 1_572_864, 128, 1, true, 5_000, retention));
+                new MemberConfig.Limits(quotaBytes, 1_572_864, 128, 1, true, 5_000, retention, 0));
     cluster.node(1).found();
     cluster.node(1).awaitOpen();
     return cluster;

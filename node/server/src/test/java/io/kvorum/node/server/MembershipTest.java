@@ -144,7 +144,7 @@ class MembershipTest {
         LocalCluster.of(folder, 3)
             .withLimits(
                 new MemberConfig.Limits(
-                    0, 1_572_864, 128, 1, false, 5_000, new Retention.Everything()))) {
+                    0, 1_572_864, 128, 1, false, 5_000, new Retention.Everything(), 0))) {
       cluster.nodes().forEach(LocalCluster.Node::found);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
       var old = cluster.node(3);

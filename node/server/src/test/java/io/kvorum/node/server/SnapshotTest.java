@@ -29,7 +29,7 @@ class SnapshotTest {
     try (var cluster = LocalCluster.of(folder, 3)) {
       cluster.withLimits(
           new MemberConfig.Limits(
-              0, 1_572_864, 128, 1, true, CATCH_UP_ENTRIES, new Retention.Everything()));
+              0, 1_572_864, 128, 1, true, CATCH_UP_ENTRIES, new Retention.Everything(), 0));
       cluster.nodes().forEach(LocalCluster.Node::found);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
       var late = cluster.node(3);

@@ -116,6 +116,7 @@ public final class TrialMain {
           0,
           false,
           0,
+          1,
           1);
     }
 

@@ -170,7 +170,7 @@ public record Cluster(
     return new Cluster(members, removed, agreed);
   }
 
-  /// The highest feature level that the program of any member knows.
+  /// The highest feature level that any member has published.
   int highestFeatureLevel() {
     return members.values().stream()
         .mapToInt(member -> member.attributes().featureLevel())

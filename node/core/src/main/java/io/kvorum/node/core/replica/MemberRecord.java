@@ -18,7 +18,7 @@ public record MemberRecord(
   ///
   /// @param name never empty once published
   /// @param apiVersion the etcd API it speaks; empty in records of before that was published
-  /// @param featureLevel the highest feature level its program knows
+  /// @param featureLevel the highest feature level that it knows and agrees to
   public record Attributes(
       String name, List<String> clientUrls, String apiVersion, int featureLevel) {
     public static final Attributes UNPUBLISHED = new Attributes("", List.of(), "", 0);

@@ -189,6 +189,14 @@ final class ClusteringFlags {
           OPTIONAL_ID,
           "",
           "Refuse to run in any cluster but the one with this id (hexadecimal).");
+  static final Flag<Long> MAX_FEATURE_LEVEL =
+      works(
+          "max-feature-level",
+          KVORUM,
+          whole(0, 1_000),
+          "0",
+          "Keep the cluster's feature level from rising above this, so that an older version can"
+              + " still run on its data; 0: no limit.");
 
   static final List<Flag<?>> ALL =
       List.of(
@@ -232,7 +240,8 @@ final class ClusteringFlags {
                   "not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"),
               "write-only",
               "there is no v2 data to deprecate"),
-          EXPECT_CLUSTER_ID);
+          EXPECT_CLUSTER_ID,
+          MAX_FEATURE_LEVEL);
 
   private ClusteringFlags() {}
 

@@ -370,7 +370,8 @@ public final class NodeConfigReader {
         Math.toIntExact(settings.value(ClusteringFlags.MAX_LEARNERS)),
         settings.value(ClusteringFlags.STRICT_RECONFIG_CHECK),
         Math.toIntExact(settings.value(StoreFlags.SNAPSHOT_CATCHUP_ENTRIES)),
-        retention());
+        retention(),
+        Math.toIntExact(settings.value(ClusteringFlags.MAX_FEATURE_LEVEL)));
   }
 
   private MemberConfig.Comparisons comparisons() {

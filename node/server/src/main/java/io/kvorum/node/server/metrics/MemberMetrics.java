@@ -139,6 +139,11 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         "java" + Runtime.version().feature());
     info("kvorum_version", "Version of the product.", "version", Version.product());
     GaugeWithCallback.builder()
+        .name("kvorum_feature_level")
+        .help("Feature level of the cluster: versions that know only lower ones can't run in it.")
+        .callback(callback -> withStanding(s -> callback.call(s.featureLevel())))
+        .register(registry);
+    GaugeWithCallback.builder()
         .name("etcd_server_id")
         .help("Id of this member.")
         .labelNames("server_id")

@@ -37,7 +37,8 @@ final class TrialMember implements MemberStatus {
         0,
         false,
         5,
-        6);
+        6,
+        1);
   }
 
   @Override
