@@ -59,16 +59,17 @@ spec:
                 description: Settings of the store itself.
                 properties:
                   autoCompaction:
-                    description: 'Compaction of the history by the store itself. Default:
-                      none.'
+                    description: 'Lets the store delete old revisions by itself. Default:
+                      it keeps them until a client compacts.'
                     properties:
                       mode:
-                        description: Periodic keeps a time span, Revision a number
-                          of revisions.
+                        description: Periodic keeps the history of a time span. Revision
+                          keeps a number of revisions.
                         pattern: ^(Periodic|Revision)$
                         type: string
                       retention:
-                        description: 'What is kept: 1h with Periodic, 10000 with Revision.'
+                        description: How much history is kept, such as 1h with Periodic
+                          or 10000 with Revision.
                         maxLength: 32
                         type: string
                     required:
@@ -83,33 +84,44 @@ spec:
                         : self.retention.matches(''^[1-9][0-9]*$'')'
                   electionTimeout:
                     default: 1s
-                    description: How long a follower waits before it asks for an election.
+                    description: How long a follower waits for a heartbeat before
+                      it starts an election. At least five times heartbeatInterval,
+                      and at most 50s.
                     maxLength: 16
                     pattern: ^[1-9][0-9]*(ms|s)$
                     type: string
                   heartbeatInterval:
                     default: 100ms
-                    description: How often the leader tells the others that it lives.
+                    description: Time between two heartbeats of the leader.
                     maxLength: 16
                     pattern: ^[1-9][0-9]*(ms|s)$
                     type: string
+                  maxFeatureLevel:
+                    description: 'The feature level does not rise above this. Set
+                      it to status.featureLevel when you raise spec.version: you can
+                      then go back until you remove it. Upstream etcd ignores it.
+                      Default: no limit.'
+                    maximum: 1000.0
+                    minimum: 1.0
+                    type: integer
                   maxRequestBytes:
                     description: 'Largest request in bytes. Default: 1572864.'
                     minimum: 1.0
                     type: integer
                   maxTxnOps:
-                    description: 'Most operations of one transaction. Default: 128.'
+                    description: 'Largest number of operations in one transaction.
+                      Default: 128.'
                     minimum: 1.0
                     type: integer
                   quotaBackendBytes:
-                    description: 'How much the store may hold before it refuses writes,
-                      such as 2Gi. Default: the store''s own.'
+                    description: 'The store refuses writes when its keys and their
+                      history take more than this, such as 8Gi. Default: 2Gi.'
                     maxLength: 32
                     pattern: ^[1-9][0-9]*(Ki|Mi|Gi|Ti|k|M|G|T)?$
                     type: string
                   snapshotCount:
-                    description: 'Log entries between two snapshots. Only images of
-                      upstream etcd heed it: members of Kvorum need no such snapshots.'
+                    description: Log entries between two snapshots. Only upstream
+                      etcd uses it.
                     minimum: 1.0
                     type: integer
                 type: object
@@ -130,14 +142,14 @@ spec:
                     minimum: 1.0
                     type: integer
                   minTimeBetweenReplacements:
-                    description: 'Least time between two replacements of members whose
-                      data may be intact. Default: 10m.'
+                    description: 'Shortest time between two replacements of members
+                      whose data may be intact. Default: 10m.'
                     maxLength: 16
                     pattern: ^[0-9]+(s|m|h)$
                     type: string
                   mode:
-                    description: 'Auto replaces. Manual only reports which member
-                      it would replace. Default: Auto.'
+                    description: 'Auto: the operator replaces failed members. Manual:
+                      it only reports them. Default: Auto.'
                     pattern: ^(Auto|Manual)$
                     type: string
                   nodeLost:
@@ -146,9 +158,9 @@ spec:
                     pattern: ^(Replace|Wait)$
                     type: string
                   replaceAfter:
-                    description: 'How long a member that may still come back is waited
-                      for. Default: 2m. A member whose data is gone is replaced at
-                      once.'
+                    description: 'How long the operator waits for a failed member
+                      that may come back. A member whose data is gone is replaced
+                      at once. Default: 2m.'
                     maxLength: 16
                     pattern: ^[0-9]+(s|m|h)$
                     type: string
@@ -177,7 +189,8 @@ spec:
                       type: string
                     type: array
                   repository:
-                    description: 'Image name without tag. Default: ghcr.io/kvorum/store.'
+                    description: 'Image name without tag. A name that ends in /etcd
+                      is run as upstream etcd. Default: ghcr.io/kvorum/store.'
                     maxLength: 255
                     pattern: ^[a-z0-9]([a-z0-9._:/-]*[a-z0-9])?$
                     type: string
@@ -187,29 +200,29 @@ spec:
                     type: string
                 type: object
               maintenanceWindows:
-                description: 'When members that are well may be restarted for an edit.
-                  Repairs do not wait for it. Default: at any time.'
+                description: 'Times at which an edit may restart healthy members.
+                  Repairs do not wait for them. Default: at any time.'
                 items:
                   properties:
                     days:
-                      description: 'Mon, Tue, Wed, Thu, Fri, Sat, Sun. Default: every
-                        day.'
+                      description: 'Days on which the window opens: Mon, Tue, Wed,
+                        Thu, Fri, Sat, Sun. Default: every day.'
                       items:
                         pattern: ^(Mon|Tue|Wed|Thu|Fri|Sat|Sun)$
                         type: string
                       maxItems: 7
                       type: array
                     duration:
-                      description: How long it stays open, such as 90m or 4h; at most
-                        24h.
+                      description: How long the window stays open, such as 90m or
+                        4h. At most 24h.
                       pattern: ^([1-9][0-9]{0,2}m|([1-9]|1[0-9]|2[0-4])h)$
                       type: string
                     start:
-                      description: When it opens, such as 02:00.
+                      description: Time at which the window opens, such as 02:00.
                       pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
                       type: string
                     timeZone:
-                      description: 'Its time zone, such as Europe/Berlin. Default:
+                      description: 'Time zone of start, such as Europe/Berlin. Default:
                         UTC.'
                       maxLength: 64
                       pattern: ^[A-Za-z][A-Za-z0-9_+/-]*$
@@ -221,15 +234,15 @@ spec:
                 maxItems: 16
                 type: array
               paused:
-                description: 'True: the operator only reports and changes nothing,
-                  not even to repair.'
+                description: If true, the operator only reports. It changes nothing
+                  and repairs nothing.
                 type: boolean
               podTemplate:
                 description: What is added to each member's Pod.
                 properties:
                   affinity:
-                    description: 'Scheduling preferences, in place of the default,
-                      which is: apart from each other by node where possible.'
+                    description: Affinity of the Pods. It replaces the default, which
+                      prefers a different node for each member.
                     properties:
                       nodeAffinity:
                         properties:
@@ -563,12 +576,14 @@ spec:
                       annotations:
                         additionalProperties:
                           type: string
-                        description: Annotations.
+                        description: Annotations of each Pod. Keys that begin with
+                          kvorum.io/ are left out.
                         type: object
                       labels:
                         additionalProperties:
                           type: string
-                        description: Labels.
+                        description: Labels of each Pod. Keys that begin with kvorum.io/
+                          are left out.
                         type: object
                     type: object
                   nodeSelector:
@@ -656,8 +671,8 @@ spec:
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   terminationGracePeriodSeconds:
-                    description: 'Seconds a member gets to stop by itself. Default:
-                      30.'
+                    description: 'Seconds that a member gets to stop before it is
+                      killed. Default: 30.'
                     maximum: 3600.0
                     minimum: 1.0
                     type: integer
@@ -678,8 +693,8 @@ spec:
                       type: object
                     type: array
                   topologySpreadConstraints:
-                    description: 'How the Pods spread, in place of the default: evenly
-                      over zones.'
+                    description: Topology spread constraints of the Pods. They replace
+                      the default, which prefers an even spread over zones.
                     items:
                       properties:
                         labelSelector:
@@ -723,9 +738,9 @@ spec:
                 type: object
               replicas:
                 default: 3
-                description: How many voting members the cluster has. 0 stops all
-                  members and keeps their volumes. Odd numbers tolerate as many failures
-                  as the even number above them.
+                description: 'Number of voting members. Use an odd number: 4 members
+                  survive no more failures than 3. With 0 all members stop and keep
+                  their volumes.'
                 maximum: 9.0
                 minimum: 0.0
                 type: integer
@@ -766,8 +781,8 @@ spec:
                       balancer.
                     type: object
                   ipFamilies:
-                    description: IPv4, IPv6 or both. Kubernetes never changes the
-                      first of a Service.
+                    description: IPv4, IPv6 or both. Kubernetes does not allow the
+                      first one to change.
                     items:
                       pattern: ^IPv[46]$
                       type: string
@@ -794,40 +809,41 @@ spec:
                 description: The volume of each member.
                 properties:
                   existingVolumes:
-                    description: 'What becomes of volumes that an earlier cluster
-                      of this name left: Adopt goes on with their data, Ignore forms
-                      an empty cluster beside them. Without it nothing is formed while
-                      there are any.'
+                    description: 'What to do with volumes that an earlier cluster
+                      of this name left. Adopt starts from their data. Ignore starts
+                      an empty cluster and leaves them alone. Default: no cluster
+                      is formed while such volumes exist.'
                     pattern: ^(Adopt|Ignore)$
                     type: string
                   retention:
                     description: What happens to a volume that is no longer used.
                     properties:
                       onClusterDelete:
-                        description: 'When the StoreCluster is deleted. Default: Retain.'
+                        description: 'Retain or Delete the volumes when the StoreCluster
+                          is deleted. Default: Retain.'
                         pattern: ^(Retain|Delete)$
                         type: string
                       onReplace:
-                        description: 'When a failed member was replaced. Default:
-                          Delete.'
+                        description: 'Retain or Delete the volume of a failed member
+                          that was replaced. Default: Delete.'
                         pattern: ^(Retain|Delete)$
                         type: string
                       onScaleDown:
-                        description: 'When a member leaves because replicas fell.
-                          Default: Delete.'
+                        description: 'Retain or Delete the volume of a member that
+                          is removed by scaling down. Default: Delete.'
                         pattern: ^(Retain|Delete)$
                         type: string
                     type: object
                   size:
                     default: 8Gi
-                    description: Size of each volume, such as 8Gi. Volumes grow with
-                      it; none shrinks.
+                    description: Size of each volume, such as 8Gi. Raise it to expand
+                      the volumes. They can't shrink.
                     maxLength: 32
                     pattern: ^[1-9][0-9]*(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$
                     type: string
                   storageClassName:
-                    description: 'StorageClass of the volumes. Default: that of the
-                      Kubernetes.'
+                    description: 'StorageClass of the volumes. It can''t be changed
+                      later. Default: the default StorageClass.'
                     maxLength: 253
                     type: string
                 type: object
@@ -837,17 +853,17 @@ spec:
                   rule: has(self.storageClassName) == has(oldSelf.storageClassName)
                     && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
               tls:
-                description: Encryption. Without it members encrypt among themselves;
-                  {} encrypts clients, too.
+                description: TLS. Without this field only traffic between members
+                  is encrypted. With {} client traffic is encrypted, too.
                 properties:
                   client:
-                    description: 'Between clients and members. Default: {} if tls
-                      is empty, else plaintext.'
+                    description: 'TLS between clients and members. Default: {} if
+                      tls is {}, otherwise plaintext.'
                     properties:
                       clientAuth:
-                        description: 'Whether clients must show a certificate: Required
-                          or None. Default: Required. Members always must, on the
-                          peer plane.'
+                        description: 'Required: clients must present a certificate.
+                          None: they need none. It has no effect on peer, where certificates
+                          are always required. Default: Required.'
                         pattern: ^(Required|None)$
                         type: string
                       issuerRef:
@@ -894,13 +910,13 @@ spec:
                         with no other'
                       rule: (self.source == 'CertManager') == has(self.issuerRef)
                   peer:
-                    description: 'Between members. Every member shows and demands
-                      a certificate. Default: {}.'
+                    description: 'TLS between members. Each member presents a certificate
+                      and requires one. Default: {}.'
                     properties:
                       clientAuth:
-                        description: 'Whether clients must show a certificate: Required
-                          or None. Default: Required. Members always must, on the
-                          peer plane.'
+                        description: 'Required: clients must present a certificate.
+                          None: they need none. It has no effect on peer, where certificates
+                          are always required. Default: Required.'
                         pattern: ^(Required|None)$
                         type: string
                       issuerRef:
@@ -962,9 +978,9 @@ spec:
           status:
             properties:
               acceptedPod:
-                description: What the spec said of Pods when Kubernetes last took
-                  one, as JSON. A lost Pod is made of it while the wanted one would
-                  fail.
+                description: 'For the operator''s own use: the last Pod settings that
+                  worked, as JSON. A lost Pod is recreated from them while the current
+                  settings would fail.'
                 type: string
               alarms:
                 description: Alarms raised by members.
@@ -979,7 +995,7 @@ spec:
                 description: ID of the cluster in the store, in hex. Never changes.
                 type: string
               clusterToken:
-                description: The token IDs of the first member derive from.
+                description: Value of --initial-cluster-token for the members.
                 type: string
               conditions:
                 description: Ready, Reconciling, Stalled, Available, QuorumHealthy,
@@ -1001,6 +1017,11 @@ spec:
                       type: string
                   type: object
                 type: array
+              featureLevel:
+                description: Feature level of the cluster. It never falls. spec.version
+                  can go back to any version that knows this level. Absent with upstream
+                  etcd.
+                type: integer
               lastOperationID:
                 description: Number of the latest operation; it only grows.
                 type: integer
@@ -1032,7 +1053,7 @@ spec:
                 items:
                   properties:
                     dbSize:
-                      description: Size of its data, rounded.
+                      description: Size of its data, rounded up to a power of two.
                       type: string
                     downSince:
                       description: Since when it has not answered.
@@ -1047,7 +1068,8 @@ spec:
                       description: What is wrong with it, if anything.
                       type: string
                     name:
-                      description: Name of the member, its Pod and its record.
+                      description: Name of the member, and of its Pod, volume claim
+                        and StoreMember.
                       type: string
                     node:
                       description: Node of its Pod.
@@ -1056,12 +1078,12 @@ spec:
                       description: Leader, Voter, Learner or None.
                       type: string
                     version:
-                      description: The version that it says it runs.
+                      description: Version that the member reports.
                       type: string
                   type: object
                 type: array
               observedGeneration:
-                description: The generation of the spec this status speaks of.
+                description: Generation of the spec that this status describes.
                 type: integer
               operation:
                 description: The change that is under way, if any. There is at most
@@ -1071,11 +1093,11 @@ spec:
                     description: Number of the operation; it only grows.
                     type: integer
                   kind:
-                    description: BootstrapCluster, AddMember, RemoveMember, ReplaceMember
-                      or UpdateMember.
+                    description: BootstrapCluster, TakeUpVolumes, AddMember, RemoveMember,
+                      ReplaceMember or UpdateMember.
                     type: string
                   message:
-                    description: What is done or waited for now.
+                    description: What the operator is doing or waiting for now.
                     type: string
                   reason:
                     description: Why it was begun.
@@ -1095,27 +1117,28 @@ spec:
                 description: How many voting members must answer for a write to succeed.
                 type: integer
               readyReplicas:
-                description: Voting members that answer and see the leader.
+                description: Number of voting members that answer and see the leader.
                 type: integer
               replicas:
-                description: Members that exist.
+                description: Number of members, including learners and members that
+                  are down.
                 type: integer
               selector:
                 description: Label selector of the members' Pods.
                 type: string
               tlsDefaults:
-                description: Whether the defaults of spec.tls hold. False for a cluster
-                  that is older than they are, until its spec is edited.
+                description: Whether the defaults of spec.tls apply. False for a cluster
+                  that was created before they existed, until its spec is edited.
                 type: boolean
               verdict:
                 description: Healthy, Working, Degraded, Stalled, Down, Unknown or
                   Hibernated.
                 type: string
               version:
-                description: The lowest version that runs.
+                description: Lowest version that a member reports.
                 type: string
               votingMembers:
-                description: Voting members by the store's own list.
+                description: Number of voting members in the store's member list.
                 type: integer
             type: object
         required:

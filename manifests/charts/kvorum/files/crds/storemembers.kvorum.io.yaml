@@ -41,14 +41,15 @@ spec:
                 maxLength: 253
                 type: string
               peerURL:
-                description: The peer URL it was announced with.
+                description: Peer URL with which the member was added to the cluster.
                 maxLength: 512
                 type: string
               seed:
-                description: True for the member the cluster is formed with.
+                description: True for the first member of the cluster.
                 type: boolean
               serial:
-                description: Its number; never used twice in a cluster.
+                description: Number in the member's name. A cluster never uses a number
+                  twice.
                 minimum: 1.0
                 type: integer
             required:
@@ -65,7 +66,8 @@ spec:
                 description: Its ID in the store, in hex, once it has one.
                 type: string
               peerURL:
-                description: The peer URL the store's list last had of it.
+                description: Peer URL of the member in the store's member list, as
+                  last seen.
                 type: string
               phase:
                 description: Joining, Learner, Voter, Suspect or Gone.
@@ -74,10 +76,12 @@ spec:
                 description: Why it is in this phase.
                 type: string
               suspectSeen:
-                description: The latest such look that was noted; one is every minute.
+                description: When the operator last found the member down. It is updated
+                  once a minute.
                 type: string
               suspectSince:
-                description: Since when it was down at every look.
+                description: Since when the operator has found the member down at
+                  every check.
                 type: string
               volumeUID:
                 description: UID of the volume claim that holds its data.

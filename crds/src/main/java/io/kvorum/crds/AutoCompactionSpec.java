@@ -22,9 +22,11 @@ import org.jspecify.annotations.Nullable;
 public record AutoCompactionSpec(
     @Required
         @Pattern("^(Periodic|Revision)$")
-        @JsonPropertyDescription("Periodic keeps a time span, Revision a number of revisions.")
+        @JsonPropertyDescription(
+            "Periodic keeps the history of a time span. Revision keeps a number of" + " revisions.")
         @Nullable String mode,
     @Required
         @Size(max = 32)
-        @JsonPropertyDescription("What is kept: 1h with Periodic, 10000 with Revision.")
+        @JsonPropertyDescription(
+            "How much history is kept, such as 1h with Periodic or 10000 with Revision.")
         @Nullable String retention) {}

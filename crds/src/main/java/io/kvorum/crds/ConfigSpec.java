@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Default;
+import io.fabric8.generator.annotation.Max;
 import io.fabric8.generator.annotation.Min;
 import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Size;
@@ -26,27 +27,37 @@ public record ConfigSpec(
     @Size(max = 32)
         @Pattern("^[1-9][0-9]*(Ki|Mi|Gi|Ti|k|M|G|T)?$")
         @JsonPropertyDescription(
-            "How much the store may hold before it refuses writes, such as 2Gi. Default: the"
-                + " store's own.")
+            "The store refuses writes when its keys and their history take more than"
+                + " this, such as 8Gi. Default: 2Gi.")
         @Nullable String quotaBackendBytes,
     @Default("100ms")
         @Size(max = 16)
         @Pattern("^[1-9][0-9]*(ms|s)$")
-        @JsonPropertyDescription("How often the leader tells the others that it lives.")
+        @JsonPropertyDescription("Time between two heartbeats of the leader.")
         @Nullable String heartbeatInterval,
     @Default("1s")
         @Size(max = 16)
         @Pattern("^[1-9][0-9]*(ms|s)$")
-        @JsonPropertyDescription("How long a follower waits before it asks for an election.")
+        @JsonPropertyDescription(
+            "How long a follower waits for a heartbeat before it starts an election. At"
+                + " least five times heartbeatInterval, and at most 50s.")
         @Nullable String electionTimeout,
     @Min(1)
-        @JsonPropertyDescription(
-            "Log entries between two snapshots. Only images of upstream etcd heed it: members of"
-                + " Kvorum need no such snapshots.")
+        @JsonPropertyDescription("Log entries between two snapshots. Only upstream etcd uses it.")
         @Nullable Long snapshotCount,
     @Min(1) @JsonPropertyDescription("Largest request in bytes. Default: 1572864.")
         @Nullable Long maxRequestBytes,
-    @Min(1) @JsonPropertyDescription("Most operations of one transaction. Default: 128.")
+    @Min(1)
+        @JsonPropertyDescription("Largest number of operations in one transaction. Default: 128.")
         @Nullable Integer maxTxnOps,
-    @JsonPropertyDescription("Compaction of the history by the store itself. Default: none.")
-        @Nullable AutoCompactionSpec autoCompaction) {}
+    @JsonPropertyDescription(
+            "Lets the store delete old revisions by itself. Default: it keeps them until"
+                + " a client compacts.")
+        @Nullable AutoCompactionSpec autoCompaction,
+    @Min(1)
+        @Max(1000)
+        @JsonPropertyDescription(
+            "The feature level does not rise above this. Set it to status.featureLevel when you"
+                + " raise spec.version: you can then go back until you remove it. Upstream etcd"
+                + " ignores it. Default: no limit.")
+        @Nullable Integer maxFeatureLevel) {}

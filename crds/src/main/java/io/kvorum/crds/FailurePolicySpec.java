@@ -15,13 +15,14 @@ import org.jspecify.annotations.Nullable;
 public record FailurePolicySpec(
     @Pattern("^(Auto|Manual)$")
         @JsonPropertyDescription(
-            "Auto replaces. Manual only reports which member it would replace. Default: Auto.")
+            "Auto: the operator replaces failed members. Manual: it only reports them."
+                + " Default: Auto.")
         @Nullable String mode,
     @Size(max = 16)
         @Pattern("^[0-9]+(s|m|h)$")
         @JsonPropertyDescription(
-            "How long a member that may still come back is waited for. Default: 2m. A member whose"
-                + " data is gone is replaced at once.")
+            "How long the operator waits for a failed member that may come back. A member"
+                + " whose data is gone is replaced at once. Default: 2m.")
         @Nullable String replaceAfter,
     @Pattern("^(Replace|Wait)$")
         @JsonPropertyDescription(
@@ -35,6 +36,6 @@ public record FailurePolicySpec(
     @Size(max = 16)
         @Pattern("^[0-9]+(s|m|h)$")
         @JsonPropertyDescription(
-            "Least time between two replacements of members whose data may be intact. Default:"
-                + " 10m.")
+            "Shortest time between two replacements of members whose data may be intact."
+                + " Default: 10m.")
         @Nullable String minTimeBetweenReplacements) {}

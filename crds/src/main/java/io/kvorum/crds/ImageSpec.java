@@ -14,7 +14,9 @@ import org.jspecify.annotations.Nullable;
 public record ImageSpec(
     @Pattern("^[a-z0-9]([a-z0-9._:/-]*[a-z0-9])?$")
         @Size(max = 255)
-        @JsonPropertyDescription("Image name without tag. Default: ghcr.io/kvorum/store.")
+        @JsonPropertyDescription(
+            "Image name without tag. A name that ends in /etcd is run as upstream etcd."
+                + " Default: ghcr.io/kvorum/store.")
         @Nullable String repository,
     @Pattern("^[0-9A-Za-z_][0-9A-Za-z_.-]{0,127}$")
         @JsonPropertyDescription("Tag of the image. Default: spec.version.")

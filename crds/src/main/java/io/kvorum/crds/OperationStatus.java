@@ -13,9 +13,11 @@ import org.jspecify.annotations.Nullable;
 public record OperationStatus(
     @JsonPropertyDescription("Number of the operation; it only grows.") @Nullable Long id,
     @JsonPropertyDescription(
-            "BootstrapCluster, AddMember, RemoveMember, ReplaceMember or UpdateMember.")
+            "BootstrapCluster, TakeUpVolumes, AddMember, RemoveMember, ReplaceMember or"
+                + " UpdateMember.")
         @Nullable String kind,
     @JsonPropertyDescription("The member it is about.") @Nullable String target,
     @JsonPropertyDescription("When it began.") @Nullable String startedAt,
     @JsonPropertyDescription("Why it was begun.") @Nullable String reason,
-    @JsonPropertyDescription("What is done or waited for now.") @Nullable String message) {}
+    @JsonPropertyDescription("What the operator is doing or waiting for now.")
+        @Nullable String message) {}

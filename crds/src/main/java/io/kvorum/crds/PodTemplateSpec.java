@@ -24,10 +24,12 @@ public record PodTemplateSpec(
     @JsonPropertyDescription("Labels a node must have.") @Nullable Map<String, String> nodeSelector,
     @JsonPropertyDescription("Taints the Pods tolerate.") @Nullable List<Toleration> tolerations,
     @JsonPropertyDescription(
-            "Scheduling preferences, in place of the default, which is: apart from each other by"
-                + " node where possible.")
+            "Affinity of the Pods. It replaces the default, which prefers a different"
+                + " node for each member.")
         @Nullable Affinity affinity,
-    @JsonPropertyDescription("How the Pods spread, in place of the default: evenly over zones.")
+    @JsonPropertyDescription(
+            "Topology spread constraints of the Pods. They replace the default, which"
+                + " prefers an even spread over zones.")
         @Nullable List<TopologySpreadConstraint> topologySpreadConstraints,
     @JsonPropertyDescription(
             "Security context of the Pod, in place of the default, which satisfies the restricted"
@@ -36,7 +38,8 @@ public record PodTemplateSpec(
     @JsonPropertyDescription("Priority class of the Pods.") @Nullable String priorityClassName,
     @Min(1)
         @Max(3600)
-        @JsonPropertyDescription("Seconds a member gets to stop by itself. Default: 30.")
+        @JsonPropertyDescription(
+            "Seconds that a member gets to stop before it is killed. Default: 30.")
         @Nullable Long terminationGracePeriodSeconds,
     @PreserveUnknownFields
         @JsonPropertyDescription(
@@ -47,6 +50,9 @@ public record PodTemplateSpec(
   @JsonIgnoreProperties(ignoreUnknown = true)
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Metadata(
-      @JsonPropertyDescription("Labels.") @Nullable Map<String, String> labels,
-      @JsonPropertyDescription("Annotations.") @Nullable Map<String, String> annotations) {}
+      @JsonPropertyDescription("Labels of each Pod. Keys that begin with kvorum.io/ are left out.")
+          @Nullable Map<String, String> labels,
+      @JsonPropertyDescription(
+              "Annotations of each Pod. Keys that begin with kvorum.io/ are left out.")
+          @Nullable Map<String, String> annotations) {}
 }

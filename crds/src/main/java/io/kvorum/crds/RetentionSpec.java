@@ -12,11 +12,16 @@ import org.jspecify.annotations.Nullable;
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record RetentionSpec(
     @Pattern("^(Retain|Delete)$")
-        @JsonPropertyDescription("When the StoreCluster is deleted. Default: Retain.")
+        @JsonPropertyDescription(
+            "Retain or Delete the volumes when the StoreCluster is deleted. Default:" + " Retain.")
         @Nullable String onClusterDelete,
     @Pattern("^(Retain|Delete)$")
-        @JsonPropertyDescription("When a member leaves because replicas fell. Default: Delete.")
+        @JsonPropertyDescription(
+            "Retain or Delete the volume of a member that is removed by scaling down."
+                + " Default: Delete.")
         @Nullable String onScaleDown,
     @Pattern("^(Retain|Delete)$")
-        @JsonPropertyDescription("When a failed member was replaced. Default: Delete.")
+        @JsonPropertyDescription(
+            "Retain or Delete the volume of a failed member that was replaced. Default:"
+                + " Delete.")
         @Nullable String onReplace) {}

@@ -25,5 +25,5 @@ public record ServiceSpec(
         @Nullable String ipFamilyPolicy,
     @Size(max = 2)
         @JsonPropertyDescription(
-            "IPv4, IPv6 or both. Kubernetes never changes the first of a Service.")
+            "IPv4, IPv6 or both. Kubernetes does not allow the first one to change.")
         @Nullable List<@Pattern("^IPv[46]$") String> ipFamilies) {}

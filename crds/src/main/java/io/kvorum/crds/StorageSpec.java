@@ -23,18 +23,21 @@ public record StorageSpec(
         @Size(max = 32)
         @Pattern("^[1-9][0-9]*(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$")
         @JsonPropertyDescription(
-            "Size of each volume, such as 8Gi. Volumes grow with it; none shrinks.")
+            "Size of each volume, such as 8Gi. Raise it to expand the volumes. They can't"
+                + " shrink.")
         @Nullable String size,
     @Size(max = 253)
-        @JsonPropertyDescription("StorageClass of the volumes. Default: that of the Kubernetes.")
+        @JsonPropertyDescription(
+            "StorageClass of the volumes. It can't be changed later. Default: the default"
+                + " StorageClass.")
         @Nullable String storageClassName,
     @JsonPropertyDescription("What happens to a volume that is no longer used.")
         @Nullable RetentionSpec retention,
     @Pattern("^(Adopt|Ignore)$")
         @JsonPropertyDescription(
-            "What becomes of volumes that an earlier cluster of this name left: Adopt goes on with"
-                + " their data, Ignore forms an empty cluster beside them. Without it nothing is"
-                + " formed while there are any.")
+            "What to do with volumes that an earlier cluster of this name left. Adopt"
+                + " starts from their data. Ignore starts an empty cluster and leaves them"
+                + " alone. Default: no cluster is formed while such volumes exist.")
         @Nullable String existingVolumes) {
 
   static final String DEFAULT_SIZE = "8Gi";

@@ -23,15 +23,15 @@ public record StoreClusterSpec(
         @Max(9)
         @Default("3")
         @JsonPropertyDescription(
-            "How many voting members the cluster has. 0 stops all members and keeps their volumes."
-                + " Odd numbers tolerate as many failures as the even number above them.")
+            "Number of voting members. Use an odd number: 4 members survive no more"
+                + " failures than 3. With 0 all members stop and keep their volumes.")
         @Nullable Integer replicas,
     @Required
         @Pattern("^[0-9A-Za-z_][0-9A-Za-z_.-]{0,63}$")
         @JsonPropertyDescription("The version of the store, which is the tag of its image.")
         @Nullable String version,
     @JsonPropertyDescription(
-            "True: the operator only reports and changes nothing, not even to repair.")
+            "If true, the operator only reports. It changes nothing and repairs nothing.")
         @Nullable Boolean paused,
     @JsonPropertyDescription("Which image the members run.") @Nullable ImageSpec image,
     @Default("{\"size\": \"" + StorageSpec.DEFAULT_SIZE + "\"}")
@@ -43,14 +43,15 @@ public record StoreClusterSpec(
     @JsonPropertyDescription("What is added to each member's Pod.")
         @Nullable PodTemplateSpec podTemplate,
     @JsonPropertyDescription(
-            "Encryption. Without it members encrypt among themselves; {} encrypts clients, too.")
+            "TLS. Without this field only traffic between members is encrypted. With {}"
+                + " client traffic is encrypted, too.")
         @Nullable TlsSpec tls,
     @JsonPropertyDescription("When a failed member is replaced by a new one.")
         @Nullable FailurePolicySpec failurePolicy,
     @Size(max = 16)
         @JsonPropertyDescription(
-            "When members that are well may be restarted for an edit. Repairs do not wait for it."
-                + " Default: at any time.")
+            "Times at which an edit may restart healthy members. Repairs do not wait for"
+                + " them. Default: at any time.")
         @Nullable List<MaintenanceWindowSpec> maintenanceWindows,
     @JsonPropertyDescription("The Service by which clients reach the members.")
         @Nullable ServiceSpec service) {}

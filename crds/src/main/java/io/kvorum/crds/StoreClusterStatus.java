@@ -14,16 +14,18 @@ import org.jspecify.annotations.Nullable;
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record StoreClusterStatus(
-    @JsonPropertyDescription("The generation of the spec this status speaks of.")
+    @JsonPropertyDescription("Generation of the spec that this status describes.")
         @Nullable Long observedGeneration,
     @JsonPropertyDescription(
             "Pending, Bootstrapping, Running, Scaling, Updating, Repairing, QuorumLost,"
                 + " Unreachable, Hibernated or Paused.")
         @Nullable String phase,
-    @StatusReplicas @JsonPropertyDescription("Members that exist.") @Nullable Integer replicas,
-    @JsonPropertyDescription("Voting members that answer and see the leader.")
+    @StatusReplicas
+        @JsonPropertyDescription("Number of members, including learners and members that are down.")
+        @Nullable Integer replicas,
+    @JsonPropertyDescription("Number of voting members that answer and see the leader.")
         @Nullable Integer readyReplicas,
-    @JsonPropertyDescription("Voting members by the store's own list.")
+    @JsonPropertyDescription("Number of voting members in the store's member list.")
         @Nullable Integer votingMembers,
     @JsonPropertyDescription("How many voting members must answer for a write to succeed.")
         @Nullable Integer quorum,
@@ -31,14 +33,14 @@ public record StoreClusterStatus(
         @Nullable String selector,
     @JsonPropertyDescription("ID of the cluster in the store, in hex. Never changes.")
         @Nullable String clusterID,
-    @JsonPropertyDescription("The token IDs of the first member derive from.")
+    @JsonPropertyDescription("Value of --initial-cluster-token for the members.")
         @Nullable String clusterToken,
     @JsonPropertyDescription("True once the cluster was formed; it is never formed again.")
         @Nullable Boolean bootstrapped,
     @JsonPropertyDescription("The highest number given to a member so far.")
         @Nullable Integer lastSerial,
     @JsonPropertyDescription("Name of the leader.") @Nullable String leader,
-    @JsonPropertyDescription("The lowest version that runs.") @Nullable String version,
+    @JsonPropertyDescription("Lowest version that a member reports.") @Nullable String version,
     @JsonPropertyDescription("The members, by name.") @Nullable List<MemberStatus> members,
     @JsonPropertyDescription("The change that is under way, if any. There is at most one.")
         @Nullable OperationStatus operation,
@@ -58,14 +60,20 @@ public record StoreClusterStatus(
             "How many more voters may fail, or be drained, before the cluster stops serving.")
         @Nullable Integer mayFail,
     @JsonPropertyDescription(
-            "Whether the defaults of spec.tls hold. False for a cluster that is older than they are, until its spec is edited.")
+            "Whether the defaults of spec.tls apply. False for a cluster that was created"
+                + " before they existed, until its spec is edited.")
         @Nullable Boolean tlsDefaults,
     @JsonPropertyDescription(
-            "What the spec said of Pods when Kubernetes last took one, as JSON. A lost Pod is made of it while the wanted one would fail.")
-        @Nullable String acceptedPod) {
+            "For the operator's own use: the last Pod settings that worked, as JSON. A"
+                + " lost Pod is recreated from them while the current settings would fail.")
+        @Nullable String acceptedPod,
+    @JsonPropertyDescription(
+            "Feature level of the cluster. It never falls. spec.version can go back to any"
+                + " version that knows this level. Absent with upstream etcd.")
+        @Nullable Integer featureLevel) {
 
   public static final StoreClusterStatus EMPTY =
       new StoreClusterStatus(
           null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
-          null, null, null, null, null, null, null, null);
+          null, null, null, null, null, null, null, null, null);
 }

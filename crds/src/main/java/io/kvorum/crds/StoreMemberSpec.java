@@ -16,9 +16,13 @@ import org.jspecify.annotations.Nullable;
 public record StoreMemberSpec(
     @Required @Size(max = 253) @JsonPropertyDescription("Name of its StoreCluster.")
         @Nullable String clusterName,
-    @Required @Min(1) @JsonPropertyDescription("Its number; never used twice in a cluster.")
+    @Required
+        @Min(1)
+        @JsonPropertyDescription(
+            "Number in the member's name. A cluster never uses a number twice.")
         @Nullable Integer serial,
-    @JsonPropertyDescription("True for the member the cluster is formed with.")
-        @Nullable Boolean seed,
-    @Required @Size(max = 512) @JsonPropertyDescription("The peer URL it was announced with.")
+    @JsonPropertyDescription("True for the first member of the cluster.") @Nullable Boolean seed,
+    @Required
+        @Size(max = 512)
+        @JsonPropertyDescription("Peer URL with which the member was added to the cluster.")
         @Nullable String peerURL) {}

@@ -12,12 +12,14 @@ public record StoreMemberStatus(
     @JsonPropertyDescription("Joining, Learner, Voter, Suspect or Gone.") @Nullable String phase,
     @JsonPropertyDescription("Its ID in the store, in hex, once it has one.")
         @Nullable String memberID,
-    @JsonPropertyDescription("The peer URL the store's list last had of it.")
+    @JsonPropertyDescription("Peer URL of the member in the store's member list, as last seen.")
         @Nullable String peerURL,
     @JsonPropertyDescription("UID of the volume claim that holds its data.")
         @Nullable String volumeUID,
-    @JsonPropertyDescription("Since when it was down at every look.") @Nullable String suspectSince,
-    @JsonPropertyDescription("The latest such look that was noted; one is every minute.")
+    @JsonPropertyDescription("Since when the operator has found the member down at every check.")
+        @Nullable String suspectSince,
+    @JsonPropertyDescription(
+            "When the operator last found the member down. It is updated once a minute.")
         @Nullable String suspectSeen,
     @JsonPropertyDescription("Why it is in this phase.") @Nullable String reason) {
 

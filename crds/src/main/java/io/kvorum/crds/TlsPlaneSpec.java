@@ -30,8 +30,9 @@ public record TlsPlaneSpec(
         @Nullable SecretRef secretRef,
     @Pattern("^(Required|None)$")
         @JsonPropertyDescription(
-            "Whether clients must show a certificate: Required or None. Default: Required. Members"
-                + " always must, on the peer plane.")
+            "Required: clients must present a certificate. None: they need none. It has"
+                + " no effect on peer, where certificates are always required. Default:"
+                + " Required.")
         @Nullable String clientAuth,
     @JsonPropertyDescription("The issuer of cert-manager. It must fill in ca.crt.")
         @Nullable IssuerRef issuerRef) {

@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
         "spec.tls: with peer alone clients would not be encrypted any more; add client: {}, or client: {source: None}")
 public record TlsSpec(
     @JsonPropertyDescription(
-            "Between members. Every member shows and demands a certificate. Default: {}.")
+            "TLS between members. Each member presents a certificate and requires one."
+                + " Default: {}.")
         @Nullable TlsPlaneSpec peer,
     @JsonPropertyDescription(
-            "Between clients and members. Default: {} if tls is empty, else plaintext.")
+            "TLS between clients and members. Default: {} if tls is {}, otherwise" + " plaintext.")
         @Nullable TlsPlaneSpec client) {}

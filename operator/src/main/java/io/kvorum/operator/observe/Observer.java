@@ -476,6 +476,7 @@ public final class Observer {
           new Sight.Details(
               Objects.requireNonNullElse(pod.getSpec().getNodeName(), ""),
               reply == null ? "" : reply.version(),
+              reply == null ? 0 : reply.featureLevel(),
               reply == null ? 0 : reply.dbSize(),
               reply == null ? List.of() : reply.errors(),
               trouble(pod, reply != null, now),

@@ -22,11 +22,12 @@ public record Sight(
   public record Details(
       String node,
       String version,
+      int featureLevel,
       long dbSize,
       List<String> errors,
       String trouble,
       Instant since) {
 
-    public static final Details NONE = new Details("", "", 0, List.of(), "", Instant.MAX);
+    public static final Details NONE = new Details("", "", 0, 0, List.of(), "", Instant.MAX);
   }
 }

@@ -19,6 +19,9 @@ final class Diagnosis {
   /// With this a member ends that can't load one of its libraries. A new volume would not help.
   private static final int EXIT_BROKEN_INSTALLATION = 69;
 
+  /// With this a member ends whose data or cluster is of a newer version. Nothing is damaged.
+  private static final int EXIT_TOO_OLD = 68;
+
   private final Desired desired;
   private final List<String> provenTemplates;
 
@@ -134,6 +137,10 @@ final class Diagnosis {
     }
     if (pod.exitCode().orElse(0) == EXIT_BROKEN_INSTALLATION) {
       return new Verdict.NeedsOwner("its image lacks a library, which its log names");
+    }
+    if (pod.exitCode().orElse(0) == EXIT_TOO_OLD) {
+      return new Verdict.NeedsOwner(
+          "its version is too old for this cluster: set spec.version to the newer one again");
     }
     // Another version may take sound data for damaged.
     if (EXIT_DAMAGED.contains(pod.exitCode().orElse(0))

@@ -403,6 +403,7 @@ public final class Settings {
     flag(flags, "snapshot-count", config.snapshotCount());
     flag(flags, "max-request-bytes", config.maxRequestBytes());
     flag(flags, "max-txn-ops", config.maxTxnOps());
+    flag(flags, "max-feature-level", upstreamEtcd() ? null : config.maxFeatureLevel());
     AutoCompactionSpec compaction = config.autoCompaction();
     if (compaction != null && compaction.mode() != null) {
       flag(flags, "auto-compaction-mode", compaction.mode().toLowerCase(Locale.ROOT));

@@ -147,7 +147,17 @@ public final class Report {
         verdict(),
         quorumWell() ? Integer.valueOf(wellVoters - (voters() / 2 + 1)) : null,
         settings.tlsDefaults(),
-        acceptedPod());
+        acceptedPod(),
+        featureLevel());
+  }
+
+  /// The highest that a member has told: it never falls, and matters most when none answers.
+  private @Nullable Integer featureLevel() {
+    int highest =
+        sight.details().values().stream()
+            .mapToInt(Sight.Details::featureLevel)
+            .reduce(kept(previous == null ? null : previous.featureLevel()), Math::max);
+    return highest == 0 ? null : highest;
   }
 
   /// The wanted Pod counts as accepted once a member answers from one, and nothing stands against

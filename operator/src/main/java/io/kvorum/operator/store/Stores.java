@@ -62,6 +62,9 @@ public final class Stores implements AutoCloseable {
   private static final Metadata.Key<String> PRODUCT_VERSION =
       Metadata.Key.of("kvorum-version", Metadata.ASCII_STRING_MARSHALLER);
 
+  private static final Metadata.Key<String> FEATURE_LEVEL =
+      Metadata.Key.of("kvorum-feature-level", Metadata.ASCII_STRING_MARSHALLER);
+
   private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
   private final Map<Endpoint, ManagedChannel> channels = new ConcurrentHashMap<>();
 
@@ -127,8 +130,14 @@ public final class Stores implements AutoCloseable {
         response.getLeader() == 0 ? "" : hex(response.getLeader()),
         response.getIsLearner(),
         Objects.requireNonNullElse(trailers.get(PRODUCT_VERSION), response.getVersion()),
+        featureLevel(trailers),
         response.getDbSize(),
         List.copyOf(response.getErrorsList()));
+  }
+
+  private static int featureLevel(Metadata trailers) {
+    String level = trailers.get(FEATURE_LEVEL);
+    return level != null && level.matches("[0-9]{1,9}") ? Integer.parseInt(level) : 0;
   }
 
   /// The member list as of now. Servers before 3.5 answer it from what they know themselves; after
