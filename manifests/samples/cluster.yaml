@@ -1,3 +1,4 @@
+# A small cluster to try things with. Clients dial http://demo-client:2379, without TLS.
 apiVersion: kvorum.io/v1alpha1
 kind: StoreCluster
 metadata:

@@ -1,0 +1,35 @@
+# The store of a kube-apiserver that runs as a Pod in the same namespace (a hosted control plane).
+# Never use it for the Kubernetes that it runs on: that one could not start its own store.
+#
+# The operator makes and renews the Secret control-plane-client-app. The kube-apiserver's Pod needs:
+#
+#   containers:
+#     - name: kube-apiserver
+#       args:
+#         - --etcd-servers=https://control-plane-client:2379
+#         - --etcd-cafile=/etc/store/ca.crt
+#         - --etcd-certfile=/etc/store/tls.crt
+#         - --etcd-keyfile=/etc/store/tls.key
+#       volumeMounts:
+#         - {name: store, mountPath: /etc/store, readOnly: true}
+#   volumes:
+#     - {name: store, secret: {secretName: control-plane-client-app}}
+#
+# Dial the Service, not members: a member that is replaced gets a new name.
+# kube-apiserver reads ca.crt only when it starts. Restart it when the certificate authority changes.
+apiVersion: kvorum.io/v1alpha1
+kind: StoreCluster
+metadata:
+  name: control-plane
+spec:
+  replicas: 3
+  version: "0.1.0"
+  tls: {}
+  storage:
+    size: 20Gi
+  resources:
+    requests: {cpu: "1", memory: 2Gi}
+    limits: {memory: 2Gi}
+  # No autoCompaction: kube-apiserver compacts the history itself, every five minutes.
+  config:
+    quotaBackendBytes: 8Gi
