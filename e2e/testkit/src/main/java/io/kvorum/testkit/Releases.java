@@ -1,0 +1,27 @@
+package io.kvorum.testkit;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// The test input that each release leaves for later versions, in `e2e/releases`.
+public final class Releases {
+
+  private Releases() {}
+
+  /// The folder of each release.
+  public static List<Path> kept() throws IOException {
+    try (Stream<Path> entries = Files.list(ProjectRoot.find().resolve("e2e/releases"))) {
+      return entries.filter(Files::isDirectory).sorted().toList();
+    }
+  }
+
+  /// Where a test writes the input of this version. `./kvorum release` names a folder by
+  /// `-Drelease.keep`; in other runs it is the temporary one.
+  public static Path next(Path temporary) throws IOException {
+    String named = System.getProperty("release.keep");
+    return Files.createDirectories(named == null ? temporary.resolve("next") : Path.of(named));
+  }
+}
