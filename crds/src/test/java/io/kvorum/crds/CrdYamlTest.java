@@ -7,6 +7,8 @@ import io.fabric8.crdv2.generator.CRDGenerator;
 import io.fabric8.crdv2.generator.CRDPostProcessor;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinition;
+import io.kvorum.testkit.Golden;
+import io.kvorum.testkit.ProjectRoot;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -46,6 +48,12 @@ final class CrdYamlTest {
       }
       assertThat(Files.readString(path)).as("%s", path).isEqualTo(file.getValue());
     }
+  }
+
+  @Test
+  void referencePageIsGeneratedFromTheYaml() throws IOException {
+    Golden.file(
+        ProjectRoot.find().resolve("docs/run/resources.md"), ReferencePage.of(generate().values()));
   }
 
   private static Map<String, String> generate() throws IOException {
