@@ -30,6 +30,7 @@ import io.kvorum.operator.plan.Observed;
 import io.kvorum.operator.plan.Planner;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.pods.Labels;
+import io.kvorum.operator.pods.PodPolicy;
 import io.kvorum.operator.pods.Settings;
 import io.kvorum.operator.status.Failure;
 import io.kvorum.operator.status.Report;
@@ -82,7 +83,8 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
 
   private final KubernetesClient client;
   private final Clock clock = Clock.systemUTC();
-  private final Informers informers = new Informers();
+  private final Informers informers;
+  private final PodPolicy podPolicy;
   private final OpenShift openShift;
   private final Observer observer;
   private final Actor actor;
@@ -100,9 +102,11 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
   private final Map<ResourceID, Settings> lastSettings = new ConcurrentHashMap<>();
   private final Renewals renewals;
 
-  ClusterReconciler(KubernetesClient client, Stores stores, Options options) {
+  ClusterReconciler(KubernetesClient client, Stores stores, Options options, boolean watchesNodes) {
     this.client = client;
     this.openShift = new OpenShift(client);
+    this.informers = new Informers(watchesNodes);
+    this.podPolicy = options.podPolicy();
     this.renewals = new Renewals(options.renewals());
     var applied = new Applied();
     this.observer = new Observer(client, informers, stores, applied, clock);
@@ -123,7 +127,8 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
     ResourceID id = ResourceID.fromResource(cached);
     StoreCluster cluster = newest(id, cached);
     String namespace = cluster.getMetadata().getNamespace();
-    Settings settings = Settings.of(cluster, informers.volumes(namespace, id.getName()));
+    Settings settings =
+        Settings.of(cluster, informers.volumes(namespace, id.getName())).under(podPolicy);
     if (context.isPrimaryResourceDeleted() || cluster.isMarkedForDeletion()) {
       forget(id);
       if (!context.isPrimaryResourceDeleted() && cluster.hasFinalizer(Labels.FINALIZER)) {

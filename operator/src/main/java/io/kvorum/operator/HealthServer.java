@@ -20,7 +20,14 @@ final class HealthServer implements AutoCloseable {
         options.healthHost().isEmpty()
             ? new InetSocketAddress(options.healthPort())
             : new InetSocketAddress(options.healthHost(), options.healthPort());
-    server = HttpServer.create(address, BACKLOG);
+    try {
+      server = HttpServer.create(address, BACKLOG);
+    } catch (IOException e) {
+      throw new IOException(
+          "listening on port %d: %s; choose another --health-address"
+              .formatted(options.healthPort(), e.getMessage()),
+          e);
+    }
     server.createContext("/livez", exchange -> answer(exchange, alive));
     server.createContext("/readyz", exchange -> answer(exchange, ready));
     server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());

@@ -12,6 +12,7 @@ import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
+import io.kvorum.crds.Api;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.operator.act.RecentWrites;
@@ -28,22 +29,37 @@ import java.util.Set;
 /// wakes the cluster its label names.
 final class Informers implements ClusterState, RecentWrites {
 
+  /// What is watched in each namespace. The first is the controller's own.
+  static final List<Class<? extends HasMetadata>> WATCHED =
+      List.of(
+          StoreCluster.class,
+          StoreMember.class,
+          Pod.class,
+          PersistentVolumeClaim.class,
+          Service.class,
+          ConfigMap.class,
+          PodDisruptionBudget.class);
+
   private final Map<Class<?>, InformerEventSource<? extends HasMetadata, StoreCluster>> sources =
       new LinkedHashMap<>();
 
+  private final boolean watchesNodes;
+
+  Informers(boolean watchesNodes) {
+    this.watchesNodes = watchesNodes;
+  }
+
   /// Made once, when the controller starts.
   List<EventSource<?, StoreCluster>> start(EventSourceContext<StoreCluster> context) {
-    for (Class<? extends HasMetadata> type :
-        List.of(
-            Pod.class,
-            PersistentVolumeClaim.class,
-            Service.class,
-            ConfigMap.class,
-            PodDisruptionBudget.class)) {
-      sources.put(type, ofCluster(type, context));
+    for (Class<? extends HasMetadata> type : WATCHED) {
+      if (!Api.GROUP.equals(HasMetadata.getGroup(type))) {
+        sources.put(type, ofCluster(type, context));
+      }
     }
     sources.put(StoreMember.class, allRecords(context));
-    sources.put(Node.class, nodes(context));
+    if (watchesNodes) {
+      sources.put(Node.class, nodes(context));
+    }
     return List.copyOf(sources.values());
   }
 
@@ -121,8 +137,13 @@ final class Informers implements ClusterState, RecentWrites {
   }
 
   @Override
+  public boolean knowsNodes() {
+    return watchesNodes;
+  }
+
+  @Override
   public Optional<Node> node(String name) {
-    return source(Node.class).get(new ResourceID(name));
+    return watchesNodes ? source(Node.class).get(new ResourceID(name)) : Optional.empty();
   }
 
   private <T extends HasMetadata> List<T> list(Class<T> type, String namespace, String cluster) {

@@ -4,12 +4,12 @@ import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.jdkhttp.JdkHttpClientFactory;
 import io.javaoperatorsdk.operator.Operator;
 import io.javaoperatorsdk.operator.OperatorException;
 import io.javaoperatorsdk.operator.api.config.ConfigurationServiceOverrider;
 import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
-import io.javaoperatorsdk.operator.api.config.LeaderElectionConfigurationBuilder;
 import io.javaoperatorsdk.operator.processing.event.rate.LinearRateLimiter;
 import io.javaoperatorsdk.operator.processing.retry.GenericRetry;
 import io.kvorum.crds.StoreCluster;
@@ -21,16 +21,13 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import picocli.CommandLine.ParameterException;
 
 /// The operator's process.
 public final class Main {
 
   private static final Logger LOG = LoggerFactory.getLogger(Main.class);
 
-  private static final String LEASE = "kvorum-operator";
-  private static final Duration LEASE_DURATION = Duration.ofSeconds(15);
-  private static final Duration RENEW_DEADLINE = Duration.ofSeconds(10);
-  private static final Duration RETRY_PERIOD = Duration.ofSeconds(3);
   private static final Duration SHUTDOWN_LIMIT = Duration.ofSeconds(5);
 
   /// Passes of one cluster in ten seconds, whatever events come: more than a change of all its
@@ -52,25 +49,24 @@ public final class Main {
 
   public static void main(String[] arguments) {
     rememberNamesBriefly();
-    List<String> words = List.of(arguments);
-    if (words.contains("--help") || words.contains("-h")) {
-      System.out.print(Options.HELP);
-      return;
-    }
-    if (words.contains("--version")) {
-      String version = Main.class.getPackage().getImplementationVersion();
-      System.out.println("kvorum operator " + (version == null ? "unpackaged" : version));
-      return;
-    }
     try {
-      run(Options.parse(words, System.getenv()));
-    } catch (Options.Wrong e) {
-      System.err.println("kvorum operator: " + e.getMessage());
-      System.exit(2);
-    } catch (IOException | OperatorException e) {
+      Options options = Options.parse(List.of(arguments), System.getenv());
+      if (!options.printHelpIfAsked()) {
+        run(options);
+      }
+    } catch (ParameterException e) {
+      fail(2, e.getMessage() + "; --help lists the flags");
+    } catch (Prerequisites.Missing | IOException | KubernetesClientException e) {
+      fail(1, "cannot start: " + e.getMessage());
+    } catch (OperatorException e) {
       LOG.error("the operator cannot start: {}", e.getMessage(), e);
       System.exit(1);
     }
+  }
+
+  private static void fail(int exitCode, String message) {
+    System.err.println("kvorum operator: " + message.replaceAll("\\s+", " "));
+    System.exit(exitCode);
   }
 
   /// A Pod's name may appear a moment after somebody has asked for it, so nobody remembers that it
@@ -82,14 +78,23 @@ public final class Main {
     System.setProperty("networkaddress.cache.ttl", NAME_SECONDS);
   }
 
-  private static void run(Options options) throws IOException {
+  private static void run(Options options) throws IOException, Prerequisites.Missing {
     org.slf4j.bridge.SLF4JBridgeHandler.removeHandlersForRootLogger();
     org.slf4j.bridge.SLF4JBridgeHandler.install();
-    Operator operator = operator(client(), new Stores(), options);
+    KubernetesClient client = client();
+    var prerequisites = new Prerequisites(client, options);
+    prerequisites.check();
+    boolean watchesNodes = prerequisites.mayWatchNodes();
+    if (!watchesNodes) {
+      LOG.info("the operator may not watch Nodes: it knows no zones, and sees a lost node late");
+    }
+    var leadership = new Leadership(client, options);
+    var reconciler = new ClusterReconciler(client, new Stores(), options, watchesNodes);
+    Operator operator = operator(client, reconciler, leadership, options);
     var started = new AtomicBoolean();
     var health = new HealthServer(options, () -> !started.get() || isAlive(operator), started::get);
-    operator.installShutdownHook(SHUTDOWN_LIMIT);
     operator.start();
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(operator, leadership), "stop"));
     started.set(true);
     LOG.info(
         "operator {} runs; health on port {}; namespaces: {}",
@@ -98,11 +103,20 @@ public final class Main {
         options.namespaces().isEmpty() ? "all" : String.join(", ", options.namespaces()));
   }
 
+  /// A signal is how it is asked to end, so that is no failure.
+  private static void stop(Operator operator, Leadership leadership) {
+    leadership.stop(operator);
+    Runtime.getRuntime().halt(0);
+  }
+
   /// The operator as it runs, not started yet.
-  static Operator operator(KubernetesClient client, Stores stores, Options options) {
-    var operator = new Operator(overrider -> configure(overrider, client, options));
-    operator.register(
-        new ClusterReconciler(client, stores, options), overrider -> configure(overrider, options));
+  static Operator operator(
+      KubernetesClient client,
+      ClusterReconciler reconciler,
+      Leadership leadership,
+      Options options) {
+    var operator = new Operator(overrider -> configure(overrider, client, leadership));
+    operator.register(reconciler, overrider -> configure(overrider, options));
     return operator;
   }
 
@@ -115,21 +129,14 @@ public final class Main {
   }
 
   private static void configure(
-      ConfigurationServiceOverrider overrider, KubernetesClient client, Options options) {
+      ConfigurationServiceOverrider overrider, KubernetesClient client, Leadership leadership) {
+    leadership.configure(overrider);
     overrider
         .withKubernetesClient(client)
+        // The Lease is given up after the stop.
+        .withCloseClientOnStop(false)
         .withReconciliationTerminationTimeout(SHUTDOWN_LIMIT)
         .withUseSSAToPatchPrimaryResource(false);
-    if (options.electLeader()) {
-      overrider.withLeaderElectionConfiguration(
-          LeaderElectionConfigurationBuilder.aLeaderElectionConfiguration(LEASE)
-              .withLeaseNamespace(options.leaseNamespace())
-              .withIdentity(options.identity())
-              .withLeaseDuration(LEASE_DURATION)
-              .withRenewDeadline(RENEW_DEADLINE)
-              .withRetryPeriod(RETRY_PERIOD)
-              .build());
-    }
   }
 
   private static void configure(

@@ -1,147 +1,210 @@
 package io.kvorum.operator;
 
+import io.kvorum.operator.pods.PodPolicy;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 
-/// What the operator is started with.
-///
-/// @param namespaces the namespaces it looks after; empty for all
-/// @param renewals how many clusters may have their members renewed at a time
-record Options(
-    Set<String> namespaces,
-    boolean electLeader,
-    String leaseNamespace,
-    String identity,
-    String healthHost,
-    int healthPort,
-    int renewals) {
+/// What the operator is started with: its flags, or the variables behind them.
+@Command(
+    name = "kvorum operator",
+    description = "The Kvorum operator: forms, scales, repairs and updates StoreClusters.",
+    mixinStandardHelpOptions = true,
+    abbreviateSynopsis = true,
+    sortOptions = false,
+    usageHelpWidth = 120,
+    footer = {
+      "",
+      "It finds Kubernetes by env KUBECONFIG, else ~/.kube/config, else the Pod's service account.",
+      "Exit codes: 0 stopped by a signal, 1 failed or lost the lead, 2 wrong flag."
+    })
+final class Options {
 
-  static final String HELP =
-      """
-      The Kvorum operator: forms, scales, repairs and updates StoreClusters.
+  private static final Map<String, String> VARIABLES =
+      Map.of(
+          "--namespaces", "WATCH_NAMESPACES",
+          "--leader-elect", "LEADER_ELECT",
+          "--lease-namespace", "POD_NAMESPACE",
+          "--health-address", "HEALTH_ADDRESS",
+          "--renewals", "RENEWALS");
 
-      Usage: kvorum operator [flags]
+  private static final String NAMESPACE = "[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?";
+  private static final int LAST_PORT = 65_535;
 
-        --namespaces LIST        look after these namespaces, comma separated (default: all; env WATCH_NAMESPACES)
-        --leader-elect BOOL      let one of several operators act at a time (default: true; env LEADER_ELECT)
-        --lease-namespace NAME   namespace of the Lease for that (default: that of the Pod by env POD_NAMESPACE, else kvorum-system)
-        --health-address H:P     where /livez and /readyz are served (default: 0.0.0.0:8080; env HEALTH_ADDRESS)
-        --renewals N             renew the members of so many clusters at a time (default: 1; env RENEWALS)
-        --help                   this text
-        --version                the version
+  @Option(
+      names = "--namespaces",
+      paramLabel = "NAME",
+      split = ",",
+      description = "Look after these namespaces. Default: all. Env: WATCH_NAMESPACES.")
+  private List<String> namespaces = List.of();
 
-      The Kubernetes it talks to: env KUBECONFIG, else ~/.kube/config, else the Pod's service account.
-      Exit codes: 0 stopped by a signal, 1 failed or lost the lead, 2 wrong flag.
-      """;
+  @Option(
+      names = "--leader-elect",
+      arity = "1",
+      paramLabel = "BOOL",
+      description = "Let one of several operators act at a time. Default: true. Env: LEADER_ELECT.")
+  private boolean electLeader = true;
 
-  /// A flag or variable that cannot be used; the message names it, its value and what would be
-  /// right.
-  static final class Wrong extends RuntimeException {
-    private static final long serialVersionUID = 1L;
+  @Option(
+      names = "--lease-namespace",
+      paramLabel = "NAME",
+      description = "The namespace of the Lease. Default: kvorum-system. Env: POD_NAMESPACE.")
+  private String leaseNamespace = "kvorum-system";
 
-    Wrong(String message) {
-      super(message);
-    }
+  @Option(
+      names = "--health-address",
+      paramLabel = "HOST:PORT",
+      description =
+          "Where /livez, /readyz and /metrics are served. Default: 0.0.0.0:8080."
+              + " Env: HEALTH_ADDRESS.")
+  private String healthAddress = "0.0.0.0:8080";
+
+  @Option(
+      names = "--renewals",
+      paramLabel = "N",
+      description = "Restart the members of so many clusters at a time. Default: 1. Env: RENEWALS.")
+  private int renewals = 1;
+
+  @Option(
+      names = "--store-repository",
+      paramLabel = "REPOSITORY",
+      description =
+          "The image of members without spec.image.repository. Default: "
+              + PodPolicy.DEFAULT_REPOSITORY
+              + ".")
+  private String storeRepository = PodPolicy.DEFAULT_REPOSITORY;
+
+  @Option(
+      names = "--allowed-images",
+      paramLabel = "IMAGE",
+      split = ",",
+      description =
+          "What members, sidecars and init containers may run: an image, a repository, or"
+              + " PREFIX/*. Default: any.")
+  private List<String> allowedImages = List.of();
+
+  @Option(
+      names = "--allow-pod-overrides",
+      arity = "1",
+      paramLabel = "BOOL",
+      description =
+          "Let a StoreCluster set image.command, podTemplate.spec and"
+              + " podTemplate.securityContext. Default: true.")
+  private boolean allowPodOverrides = true;
+
+  private final Map<String, String> environment;
+  private final CommandLine command;
+
+  private Options(Map<String, String> environment) {
+    this.environment = environment;
+    this.command = new CommandLine(this).setOverwrittenOptionsAllowed(true);
+    command.setDefaultValueProvider(this::variable);
+    String version = Options.class.getPackage().getImplementationVersion();
+    command
+        .getCommandSpec()
+        .version("kvorum operator " + Objects.requireNonNullElse(version, "unpackaged"));
   }
 
+  private @Nullable String variable(ArgSpec flag) {
+    String name = flag instanceof OptionSpec option ? VARIABLES.get(option.longestName()) : null;
+    return name == null ? null : environment.get(name);
+  }
+
+  /// @throws ParameterException with the flag, its value and what would be right
   static Options parse(List<String> arguments, Map<String, String> environment) {
-    var values = new Values(environment);
-    for (int i = 0; i < arguments.size(); i++) {
-      String argument = arguments.get(i);
-      int equals = argument.indexOf('=');
-      String name = equals < 0 ? argument : argument.substring(0, equals);
-      if (!Values.VARIABLES.containsKey(name)) {
-        throw new Wrong("unknown flag " + name + "; --help lists all");
-      }
-      if (equals < 0 && i + 1 == arguments.size()) {
-        throw new Wrong("flag " + name + " needs a value");
-      }
-      values.set(name, equals < 0 ? arguments.get(++i) : argument.substring(equals + 1));
-    }
-    return values.options();
+    var options = new Options(environment);
+    options.command.parseArgs(arguments.toArray(String[]::new));
+    options.check();
+    return options;
   }
 
-  /// The values of flags, or of the variables behind them.
-  private static final class Values {
-
-    static final Map<String, String> VARIABLES =
-        Map.of(
-            "--namespaces", "WATCH_NAMESPACES",
-            "--leader-elect", "LEADER_ELECT",
-            "--lease-namespace", "POD_NAMESPACE",
-            "--health-address", "HEALTH_ADDRESS",
-            "--renewals", "RENEWALS");
-
-    private final Map<String, String> environment;
-    private final Map<String, String> flags = new java.util.TreeMap<>();
-
-    Values(Map<String, String> environment) {
-      this.environment = environment;
+  private void check() {
+    for (String name : namespaces()) {
+      require(name.matches(NAMESPACE), "--namespaces", name, "the name of a namespace");
     }
-
-    void set(String name, String value) {
-      flags.put(name, value);
+    require(
+        leaseNamespace.matches(NAMESPACE),
+        "--lease-namespace",
+        leaseNamespace,
+        "the name of a namespace");
+    require(
+        healthAddress.matches("(.*:)?\\d{1,5}") && healthPort() <= LAST_PORT,
+        "--health-address",
+        healthAddress,
+        "host:port, such as 0.0.0.0:8080");
+    require(renewals > 0, "--renewals", renewals, "a number from 1");
+    // An image of upstream etcd needs other probes and flags, and can't read Kvorum's data.
+    require(
+        storeRepository.matches("([a-z0-9][a-z0-9._:/-]*/)?(?!etcd$)[a-z0-9._-]+"),
+        "--store-repository",
+        storeRepository,
+        "a repository of Kvorum's store without a tag, such as " + PodPolicy.DEFAULT_REPOSITORY);
+    for (String image : allowedImages) {
+      require(
+          image.matches("\\w[\\w.:/@-]*(/\\*)?"),
+          "--allowed-images",
+          image,
+          "an image, a repository, or PREFIX/*");
     }
+  }
 
-    private String get(String name, String fallback) {
-      String flag = flags.get(name);
-      return flag != null
-          ? flag
-          : environment.getOrDefault(VARIABLES.getOrDefault(name, ""), fallback);
+  private void require(boolean good, String flag, Object value, String wanted) {
+    if (!good) {
+      throw new ParameterException(
+          command, "flag %s: '%s' is not %s".formatted(flag, value, wanted));
     }
+  }
 
-    Options options() {
-      String health = get("--health-address", "0.0.0.0:8080");
-      int colon = health.lastIndexOf(':');
-      return new Options(
-          namespaces(get("--namespaces", "")),
-          bool("--leader-elect", get("--leader-elect", "true")),
-          get("--lease-namespace", "kvorum-system"),
-          environment.getOrDefault(
-              "POD_NAME", environment.getOrDefault("HOSTNAME", "kvorum-operator")),
-          colon < 0 ? "" : health.substring(0, colon),
-          port(health, health.substring(colon + 1)),
-          renewals(get("--renewals", "1")));
-    }
+  /// Prints the help or the version if one was asked for, and tells whether it was.
+  boolean printHelpIfAsked() {
+    return CommandLine.printHelpIfRequested(command.getParseResult());
+  }
 
-    private static int renewals(String text) {
-      if (!text.matches("[1-9][0-9]{0,3}")) {
-        throw new Wrong("flag --renewals: " + text + " is not a number from 1 to 9999");
-      }
-      return Integer.parseInt(text);
-    }
+  /// The namespaces it looks after; empty for all.
+  Set<String> namespaces() {
+    var names = new TreeSet<>(namespaces.stream().map(String::strip).toList());
+    names.remove("");
+    return names;
+  }
 
-    private static Set<String> namespaces(String list) {
-      var names = new TreeSet<String>();
-      for (String name : list.split(",", -1)) {
-        if (!name.isBlank()) {
-          names.add(name.trim());
-        }
-      }
-      return names;
-    }
+  boolean electLeader() {
+    return electLeader;
+  }
 
-    private static boolean bool(String name, String value) {
-      return switch (value) {
-        case "true" -> true;
-        case "false" -> false;
-        default -> throw new Wrong("flag " + name + ": " + value + " is neither true nor false");
-      };
-    }
+  String leaseNamespace() {
+    return leaseNamespace;
+  }
 
-    private static int port(String address, String text) {
-      try {
-        int port = Integer.parseInt(text);
-        if (port >= 0 && port <= 65_535) {
-          return port;
-        }
-      } catch (NumberFormatException _) {
-        // Told below, as a port out of range is.
-      }
-      throw new Wrong(
-          "flag --health-address: " + address + " is not host:port, such as 0.0.0.0:8080");
-    }
+  /// Its name in the Lease and in Events.
+  String identity() {
+    return environment.getOrDefault(
+        "POD_NAME", environment.getOrDefault("HOSTNAME", "kvorum-operator"));
+  }
+
+  /// Empty for every address.
+  String healthHost() {
+    return healthAddress.substring(0, Math.max(0, healthAddress.lastIndexOf(':')));
+  }
+
+  int healthPort() {
+    return Integer.parseInt(healthAddress.substring(healthAddress.lastIndexOf(':') + 1));
+  }
+
+  /// How many clusters may have their members renewed at a time.
+  int renewals() {
+    return renewals;
+  }
+
+  PodPolicy podPolicy() {
+    return new PodPolicy(storeRepository, List.copyOf(allowedImages), allowPodOverrides);
   }
 }

@@ -158,8 +158,10 @@ final class ClusterReconcilerTest {
       client.getConfiguration().setOnlyHttpWatches(true);
       client.getConfiguration().setWatchReconnectInterval(200);
       before.accept(client);
+      Options options = Options.parse(List.of("--leader-elect=false"), Map.of());
+      var reconciler = new ClusterReconciler(client, stores, options, true);
       Operator operator =
-          Main.operator(client, stores, Options.parse(List.of("--leader-elect=false"), Map.of()));
+          Main.operator(client, reconciler, new Leadership(client, options), options);
       operator.start();
       try {
         var cluster =

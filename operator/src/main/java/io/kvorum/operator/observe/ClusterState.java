@@ -25,5 +25,11 @@ public interface ClusterState {
 
   Optional<PodDisruptionBudget> disruptionBudget(String namespace, String name);
 
+  /// False without the right to read Nodes. One that `node` does not find is unknown then, not
+  /// gone.
+  default boolean knowsNodes() {
+    return true;
+  }
+
   Optional<Node> node(String name);
 }

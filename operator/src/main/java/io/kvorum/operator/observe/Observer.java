@@ -3,6 +3,7 @@ package io.kvorum.operator.observe;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.IntOrString;
+import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Quantity;
@@ -298,8 +299,8 @@ public final class Observer {
       return new PodState.Absent();
     }
     String node = pod.getSpec() == null ? null : pod.getSpec().getNodeName();
-    return Pods.state(
-        settings, pod, node == null ? Optional.empty() : caches.node(node), clock.instant());
+    Optional<Node> found = node == null ? Optional.empty() : caches.node(node);
+    return Pods.state(settings, pod, found, caches.knowsNodes(), clock.instant());
   }
 
   /// A volume that the cache does not show is asked for once more: a cache may be behind, and holds

@@ -44,7 +44,8 @@ final class Pods {
 
   private Pods() {}
 
-  static PodState.Present state(Settings settings, Pod pod, Optional<Node> node, Instant now) {
+  static PodState.Present state(
+      Settings settings, Pod pod, Optional<Node> node, boolean knowsNodes, Instant now) {
     boolean ready = isReady(pod);
     return new PodState.Present(
         pod.getMetadata().getUid(),
@@ -53,7 +54,7 @@ final class Pods {
         ready,
         PodTemplate.identity(settings, pod),
         Role.VOTER.text().equals(label(pod, Labels.ROLE)) ? Role.VOTER : Role.LEARNER,
-        nodeState(pod, node),
+        nodeState(pod, node, knowsNodes),
         trouble(pod, now),
         ready ? 0 : container(pod).map(ContainerStatus::getRestartCount).orElse(0),
         exitCode(pod),
@@ -107,13 +108,13 @@ final class Pods {
                     && (reason == null || reason.equals(c.getReason())));
   }
 
-  private static NodeState nodeState(Pod pod, Optional<Node> node) {
+  private static NodeState nodeState(Pod pod, Optional<Node> node, boolean knowsNodes) {
     String name = pod.getSpec() == null ? null : pod.getSpec().getNodeName();
     if (name == null || name.isEmpty()) {
       return NodeState.UNBOUND;
     }
     if (node.isEmpty()) {
-      return NodeState.GONE;
+      return knowsNodes ? NodeState.GONE : NodeState.UNKNOWN;
     }
     boolean ready =
         node.get().getStatus() != null

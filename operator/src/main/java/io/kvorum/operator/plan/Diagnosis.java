@@ -115,10 +115,17 @@ final class Diagnosis {
       case CONFIGURATION -> new Verdict.NeedsOwner("its container cannot be configured");
       case OUT_OF_MEMORY -> new Verdict.NeedsOwner("it ran out of memory");
       case EVICTED -> new Verdict.NeverReplaced("its Pod was evicted");
-      case STUCK ->
-          new Verdict.Failed(pod.terminating() ? "its Pod does not end" : "its Pod does not start");
+      case STUCK -> ofStuck(pod);
       case NONE -> ofTroubleFree(pod);
     };
+  }
+
+  /// This is all that shows of a lost node where Nodes can't be read.
+  private Verdict ofStuck(PodState.Present pod) {
+    String why = pod.terminating() ? "its Pod does not end" : "its Pod does not start";
+    return pod.node() == NodeState.UNKNOWN
+        ? nodeLost(why + ": its node may be lost")
+        : new Verdict.Failed(why);
   }
 
   private Verdict nodeLost(String why) {

@@ -160,7 +160,7 @@ final class Membership {
     return successor != null
         && successor.pod() instanceof PodState.Present pod
         && switch (pod.node()) {
-          case READY -> pod.trouble() == PodState.Trouble.STUCK;
+          case READY, UNKNOWN -> pod.trouble() == PodState.Trouble.STUCK;
           case NOT_READY, GONE -> true;
           case UNBOUND ->
               s.observed().now().isAfter(replacement.startedAt().plus(LEARNER_START_LIMIT));
@@ -194,7 +194,7 @@ final class Membership {
               && (s.renewable(next, pod) || pod.life() == PodState.Life.FINISHED) ->
           Optional.of(Copies.withoutPod(next, pod, "it is tried with the present template"));
       case PodState.Present pod ->
-          pod.node() == PodState.NodeState.READY
+          pod.node().mayBeReady()
                   && pod.life() == PodState.Life.RUNNING
                   && pod.trouble() == PodState.Trouble.NONE
               ? Optional.empty()

@@ -50,7 +50,13 @@ public sealed interface PodState {
     UNBOUND,
     READY,
     NOT_READY,
-    GONE
+    GONE,
+    /// The operator may not read Nodes.
+    UNKNOWN;
+
+    boolean mayBeReady() {
+      return this == READY || this == UNKNOWN;
+    }
   }
 
   /// Why its container does not run, as far as Kubernetes says.

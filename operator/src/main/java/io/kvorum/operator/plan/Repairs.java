@@ -136,7 +136,7 @@ final class Repairs {
     boolean givesUp =
         pod.exitCode().orElse(0) == 1
             && s.observed().refused().pod().isEmpty()
-            && pod.node() == PodState.NodeState.READY;
+            && pod.node().mayBeReady();
     return (seat.listed().name().isEmpty() || givesUp) && !pod.initialPeerUrls().equals(listed);
   }
 

@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerBuilder;
 import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.EnvVarBuilder;
+import io.fabric8.kubernetes.api.model.KeyToPath;
 import io.fabric8.kubernetes.api.model.LocalObjectReference;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
@@ -61,6 +62,9 @@ public final class PodTemplate {
   private static final String CLIENT_TLS = "client-tls";
   private static final String PEER_TLS = "peer-tls";
 
+  /// What a Pod gets of a bundle, whatever else somebody has put there.
+  private static final List<String> TLS_KEYS = List.of("ca.crt", "tls.crt", "tls.key");
+
   /// The volumes that are the operator's.
   static final Set<String> VOLUMES = Set.of("data", PEER_TLS, CLIENT_TLS);
 
@@ -96,15 +100,18 @@ public final class PodTemplate {
     return pod;
   }
 
-  /// Why `spec.podTemplate.spec` can't be used; empty if it can. No Pod is made of such settings.
+  /// Why `spec.podTemplate.spec` can't be used, or the operator's owner does not allow the Pod;
+  /// empty if all is well. No Pod is made of such settings.
   public static String fault(Settings settings) {
+    PodPolicy policy = settings.policy();
     JsonNode patch = settings.podTemplate().spec();
-    return patch == null
-        ? ""
-        : PodPatch.of(
-                new PodTemplate(settings, Scheme.HTTPS).own(nobody(Scheme.HTTPS), "").getSpec(),
-                patch)
-            .fault();
+    String refusal = policy.refusalOfOverrides(settings);
+    if (!refusal.isEmpty() || (patch == null && policy.allowedImages().isEmpty())) {
+      return refusal;
+    }
+    Pod own = new PodTemplate(settings, Scheme.HTTPS).own(nobody(Scheme.HTTPS), "");
+    PodPatch patched = PodPatch.of(own.getSpec(), patch);
+    return patched.spec() == null ? patched.fault() : policy.refusalOfImages(patched.spec());
   }
 
   /// The template a Pod counts as. It is the present one while what the spec says of Pods is the
@@ -419,6 +426,7 @@ public final class PodTemplate {
               .withName(name)
               .withNewSecret()
               .withSecretName(plane.bundle(settings.naming()))
+              .withItems(TLS_KEYS.stream().map(key -> new KeyToPath(key, null, key)).toList())
               .endSecret()
               .build());
     }

@@ -38,7 +38,6 @@ import org.jspecify.annotations.Nullable;
 /// A cluster's spec with every default filled in: the only place that knows the defaults.
 public final class Settings {
 
-  static final String DEFAULT_REPOSITORY = "ghcr.io/kvorum/store";
   static final String DEFAULT_SIZE = "8Gi";
   private static final int DEFAULT_REPLICAS = 3;
   private static final int DEFAULT_CRASH_LOOP_RESTARTS = 5;
@@ -56,12 +55,13 @@ public final class Settings {
   private final boolean tlsDefaults;
   private final String trust;
   private final boolean openShift;
+  private final PodPolicy policy;
 
   /// Made once, when first asked for: it takes two Pods to build and hash.
   private @Nullable Desired desired;
 
   public Settings(Naming naming, String uid, StoreClusterSpec spec) {
-    this(naming, uid, spec, true, "", false);
+    this(naming, uid, spec, true, "", false, PodPolicy.DEFAULT);
   }
 
   private Settings(
@@ -70,8 +70,10 @@ public final class Settings {
       StoreClusterSpec spec,
       boolean tlsDefaults,
       String trust,
-      boolean openShift) {
+      boolean openShift,
+      PodPolicy policy) {
     this.openShift = openShift;
+    this.policy = policy;
     this.tlsDefaults = tlsDefaults;
     this.trust = trust;
     this.naming = naming;
@@ -92,7 +94,8 @@ public final class Settings {
         cluster.getSpec(),
         hasTlsDefaults(cluster, volumes),
         "",
-        false);
+        false,
+        PodPolicy.DEFAULT);
   }
 
   /// A cluster that has not answered yet may be taking over the data of an earlier one, whose
@@ -129,6 +132,7 @@ public final class Settings {
             && tlsDefaults == next.tlsDefaults
             && trust.equals(next.trust)
             && openShift == next.openShift
+            && policy.equals(next.policy)
         ? this
         : next;
   }
@@ -141,17 +145,27 @@ public final class Settings {
         spec,
         tlsDefaults,
         authorities.isEmpty() ? "" : Content.hash(authorities),
-        openShift);
+        openShift,
+        policy);
   }
 
   /// The same on OpenShift, or on another Kubernetes.
   public Settings onOpenShift(boolean openShift) {
-    return new Settings(naming, uid, spec, tlsDefaults, trust, openShift);
+    return new Settings(naming, uid, spec, tlsDefaults, trust, openShift, policy);
   }
 
   /// Whether Kubernetes itself gives each Pod a user and a group for its volumes.
   boolean openShift() {
     return openShift;
+  }
+
+  /// The same, with what the operator's owner has decided for all clusters.
+  public Settings under(PodPolicy decided) {
+    return new Settings(naming, uid, spec, tlsDefaults, trust, openShift, decided);
+  }
+
+  PodPolicy policy() {
+    return policy;
   }
 
   /// What of these settings shapes a Pod, as a text for the status.
@@ -163,10 +177,12 @@ public final class Settings {
     return Serialization.asJson(new OfPod(specOfPods(tls), trustAtStart()));
   }
 
-  /// The settings that Pods were made with when `podText` said this.
+  /// The settings that Pods were made with when `podText` said this. A limit that came later does
+  /// not hold for them: a running cluster would lose a member with each Pod that is lost.
   public Settings ofPodText(String text) {
     OfPod pod = Serialization.unmarshal(text, OfPod.class);
-    return new Settings(naming, uid, pod.spec(), tlsDefaults, pod.trust(), openShift);
+    return new Settings(
+        naming, uid, pod.spec(), tlsDefaults, pod.trust(), openShift, policy.withoutLimits());
   }
 
   /// The part of the spec that shapes Pods, with this in place of `spec.tls`.
@@ -251,7 +267,7 @@ public final class Settings {
 
   String image() {
     ImageSpec image = imageSpec();
-    String repository = Objects.requireNonNullElse(image.repository(), DEFAULT_REPOSITORY);
+    String repository = Objects.requireNonNullElse(image.repository(), policy.storeRepository());
     return image.digest() == null
         ? repository + ":" + Objects.requireNonNullElse(image.tag(), version())
         : repository + "@" + image.digest();
@@ -260,7 +276,8 @@ public final class Settings {
   /// Whether the image is upstream etcd's, by the last part of its name: early versions of it have
   /// no `/livez` and `/readyz`.
   public boolean upstreamEtcd() {
-    String repository = Objects.requireNonNullElse(imageSpec().repository(), DEFAULT_REPOSITORY);
+    String repository =
+        Objects.requireNonNullElse(imageSpec().repository(), policy.storeRepository());
     return repository.substring(repository.lastIndexOf('/') + 1).equals("etcd");
   }
 

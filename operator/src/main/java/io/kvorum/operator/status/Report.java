@@ -607,7 +607,9 @@ public final class Report {
           "SurvivesZoneLoss",
           "Unknown",
           "ZonesUnknown",
-          "not every voter runs on a node with the label " + PodTemplate.ZONE);
+          observed.members().stream().anyMatch(Report::isOnUnknownNode)
+              ? "the operator may not read Nodes, so it knows no zones"
+              : "not every voter runs on a node with the label " + PodTemplate.ZONE);
     }
     var fullest = Collections.max(zones.entrySet(), Map.Entry.comparingByValue());
     return wellVoters - fullest.getValue() > voters() / 2
@@ -617,6 +619,10 @@ public final class Report {
             "OneZoneDecides",
             "zone %s has %d of %d voters; without it there is no quorum"
                 .formatted(fullest.getKey(), fullest.getValue(), voters()));
+  }
+
+  private static boolean isOnUnknownNode(Member member) {
+    return member.pod() instanceof PodState.Present pod && pod.node() == PodState.NodeState.UNKNOWN;
   }
 
   private Condition alarmsClear() {

@@ -113,8 +113,16 @@ public final class Bundles {
       } catch (GeneralSecurityException e) {
         return result(String.valueOf(e.getMessage()), "");
       } catch (KubernetesClientException e) {
-        return result(Refusal.words(e).orElseThrow(() -> e), "");
+        return result(withAdvice(Refusal.words(e).orElseThrow(() -> e)), "");
       }
+    }
+
+    /// The operator's owner may have left out rights to Secrets and Certificates on purpose.
+    private String withAdvice(String refusal) {
+      return refusal.matches(".* cannot \\w+ resource .*")
+          ? refusal
+              + "; grant that to the operator (see the chart's values under rbac), or use another source"
+          : refusal;
     }
 
     private Encryption result(String fault, String waiting) {

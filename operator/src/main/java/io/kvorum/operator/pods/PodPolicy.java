@@ -1,0 +1,75 @@
+package io.kvorum.operator.pods;
+
+import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.ImageVolumeSource;
+import io.fabric8.kubernetes.api.model.PodSpec;
+import io.fabric8.kubernetes.api.model.Volume;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/// What the operator's owner has decided for the Pods of all clusters.
+///
+/// @param storeRepository the image of members whose spec names none
+/// @param allowedImages images, repositories, or prefixes that end in `/*`; empty allows any
+/// @param allowsOverrides whether a spec may choose command, user, variables, volumes and sidecars
+public record PodPolicy(
+    String storeRepository, List<String> allowedImages, boolean allowsOverrides) {
+
+  public static final String DEFAULT_REPOSITORY = "ghcr.io/kvorum/store";
+
+  public static final PodPolicy DEFAULT = new PodPolicy(DEFAULT_REPOSITORY, List.of(), true);
+
+  PodPolicy withoutLimits() {
+    return new PodPolicy(storeRepository, List.of(), true);
+  }
+
+  /// Why the spec may not have its overrides; empty if it may, or has none.
+  String refusalOfOverrides(Settings settings) {
+    var fields = new ArrayList<String>();
+    if (settings.imageSpec().command() != null) {
+      fields.add("spec.image.command");
+    }
+    if (settings.podTemplate().securityContext() != null) {
+      fields.add("spec.podTemplate.securityContext");
+    }
+    if (settings.podTemplate().spec() != null) {
+      fields.add("spec.podTemplate.spec");
+    }
+    return allowsOverrides || fields.isEmpty()
+        ? ""
+        : "the operator runs with --allow-pod-overrides=false; remove " + String.join(", ", fields);
+  }
+
+  /// Why the Pod may not have one of its images; empty if it may have all.
+  String refusalOfImages(PodSpec pod) {
+    Stream<String> ofContainers =
+        Stream.of(pod.getContainers(), pod.getInitContainers())
+            .flatMap(List::stream)
+            .map(Container::getImage);
+    Stream<String> ofVolumes =
+        pod.getVolumes().stream()
+            .map(Volume::getImage)
+            .filter(Objects::nonNull)
+            .map(ImageVolumeSource::getReference);
+    return Stream.concat(ofContainers, ofVolumes)
+        .filter(image -> image != null && !allows(image))
+        .findFirst()
+        .map(image ->
+            "the image %s is not among the operator's --allowed-images: %s"
+                .formatted(image, String.join(", ", allowedImages)))
+        .orElse("");
+  }
+
+  private boolean allows(String image) {
+    // A colon before a slash begins a registry's port, not a tag.
+    String repository = image.replaceFirst("@.*", "").replaceFirst(":[^/]*$", "");
+    return allowedImages.isEmpty()
+        || allowedImages.stream()
+            .anyMatch(allowed ->
+                allowed.endsWith("/*")
+                    ? repository.startsWith(allowed.substring(0, allowed.length() - 1))
+                    : allowed.equals(repository) || allowed.equals(image));
+  }
+}

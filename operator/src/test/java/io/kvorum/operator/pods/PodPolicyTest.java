@@ -1,0 +1,98 @@
+package io.kvorum.operator.pods;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.StoreClusterSpec;
+import io.kvorum.operator.plan.Naming;
+import io.kvorum.operator.plan.PodState;
+import io.kvorum.operator.plan.Scheme;
+import io.kvorum.operator.plan.Step;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// What the operator's owner can forbid, and what that does to clusters that run.
+final class PodPolicyTest {
+
+  private static final PodPolicy FEW_IMAGES =
+      new PodPolicy("mirror/store", List.of("mirror/*", "busybox", "tools/agent:1"), true);
+
+  private static Settings settings(PodPolicy policy, String fields) {
+    var spec = Serialization.unmarshal("version: v1\n" + fields, StoreClusterSpec.class);
+    return new Settings(new Naming("demo", "default"), "uid", spec).under(policy);
+  }
+
+  private static Pod pod(Settings settings) {
+    return PodTemplate.pod(
+        settings,
+        new Step.CreatePod(
+            "demo-1", Step.StartsAs.EXISTING, List.of(), Scheme.HTTPS, PodState.Role.VOTER, ""));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "mirror/team/agent:2, true",
+    "busybox, true",
+    "busybox:1@sha256:00, true",
+    "tools/agent:1, true",
+    "tools/agent:2, false",
+    "mirror.evil.example/agent, false",
+    "busybox-evil, false",
+    "busybox:5000/evil, false"
+  })
+  void image_isAllowedByPrefixRepositoryOrWholeName(String image, boolean allowed) {
+    String sidecar = "podTemplate: {spec: {containers: [{name: agent, image: '%s'}]}}";
+    assertThat(PodTemplate.fault(settings(FEW_IMAGES, sidecar.formatted(image))).isEmpty())
+        .isEqualTo(allowed);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "image: {repository: evil}",
+        "podTemplate: {spec: {initContainers: [{name: first, image: 'evil:v1'}]}}",
+        "podTemplate: {spec: {volumes: [{name: tools, image: {reference: 'evil:v1'}}]}}"
+      })
+  void otherImage_isRefusedWhereverItStands(String fields) {
+    assertThat(PodTemplate.fault(settings(FEW_IMAGES, fields)))
+        .startsWith("the image evil:v1 is not among the operator's --allowed-images: mirror/*");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "image: {command: [sh]} | spec.image.command",
+        "podTemplate: {securityContext: {runAsUser: 0}} | spec.podTemplate.securityContext",
+        "podTemplate: {spec: {serviceAccountName: admin}} | spec.podTemplate.spec"
+      })
+  void override_canBeForbidden(String fields, String field) {
+    var strict = new PodPolicy("mirror/store", List.of(), false);
+    assertThat(PodTemplate.fault(settings(strict, fields))).endsWith("remove " + field);
+    assertThat(PodTemplate.fault(settings(strict, "podTemplate: {nodeSelector: {a: b}}")))
+        .isEmpty();
+    assertThat(PodTemplate.fault(settings(PodPolicy.DEFAULT, fields))).isEmpty();
+  }
+
+  @Test
+  void podThatRanBeforeALimit_canBeMadeAgain() {
+    String accepted = settings(PodPolicy.DEFAULT, "image: {repository: old}").podText();
+    Settings limited = settings(FEW_IMAGES, "image: {repository: old}");
+    assertThat(PodTemplate.fault(limited)).isNotEmpty();
+    assertThat(PodTemplate.fault(limited.ofPodText(accepted))).isEmpty();
+  }
+
+  @Test
+  void anotherDefaultRepository_isForNewPods_andRestartsNobody() {
+    Pod running = pod(settings(PodPolicy.DEFAULT, ""));
+    Settings mirrored = settings(FEW_IMAGES, "");
+    assertThat(pod(mirrored).getSpec().getContainers().getFirst().getImage())
+        .isEqualTo("mirror/store:v1");
+    assertThat(PodTemplate.identity(mirrored, running))
+        .isEqualTo(mirrored.desired().templates().of(Scheme.HTTPS));
+  }
+}
