@@ -72,7 +72,7 @@ public final class LocalKube implements AutoCloseable {
     this.server =
         new ApiServer(
             api,
-            new Authorizer(store),
+            new Authorizer(store, folder.logs().resolve("access.log")),
             tokens,
             new ContainerLogs(api, folder.root()),
             certificate,

@@ -6,8 +6,15 @@ import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.store.Key;
 import io.kvorum.localkube.store.ObjectStore;
 import io.kvorum.localkube.store.Stored;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /// Role-based access control, from the roles and bindings in the store.
 public final class Authorizer {
@@ -32,9 +39,34 @@ public final class Authorizer {
   }
 
   private final ObjectStore store;
+  private final Path accessLog;
+  private final Set<String> logged = new HashSet<>();
 
-  public Authorizer(ObjectStore store) {
+  /// @param accessLog gets a line for each right that a service account asks for, the first time
+  public Authorizer(ObjectStore store, Path accessLog) {
     this.store = store;
+    this.accessLog = accessLog;
+  }
+
+  /// As `allows`, for a request that is really made.
+  public boolean admits(User user, Attributes wanted) {
+    if (user.name().startsWith("system:serviceaccount:")) {
+      String part = wanted.subresource().isEmpty() ? "" : "/" + wanted.subresource();
+      log(
+          "%s %s %s:%s%s\n"
+              .formatted(user.name(), wanted.verb(), wanted.group(), wanted.resource(), part));
+    }
+    return allows(user, wanted);
+  }
+
+  private synchronized void log(String line) {
+    try {
+      if (logged.add(line)) {
+        Files.writeString(accessLog, line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot write " + accessLog, e);
+    }
   }
 
   public boolean allows(User user, Attributes wanted) {

@@ -166,17 +166,10 @@ public final class ApiServer implements AutoCloseable {
   }
 
   private void resource(Call call) throws IOException, InterruptedException {
-    allow(
-        call.user(),
-        new Attributes(
-            call.verb(),
-            call.type().group(),
-            call.type().plural(),
-            call.subresource(),
-            call.namespace(),
-            call.name(),
-            ""),
-        call);
+    allow(call, call.verb());
+    if (createsByApply(call)) {
+      allow(call, "create");
+    }
     if (Reviews.answers(call)) {
       Media.json(call.exchange(), 201, reviews.answer(call));
     } else if (call.subresource().isEmpty()) {
@@ -186,8 +179,24 @@ public final class ApiServer implements AutoCloseable {
     }
   }
 
-  private void allow(User user, Attributes wanted, Call call) {
-    if (!authorizer.allows(user, wanted)) {
+  private boolean createsByApply(Call call) {
+    return call.request().header("content-type").startsWith("application/apply-patch")
+        && call.subresource().isEmpty()
+        && api.find(call.target("")).isEmpty();
+  }
+
+  private void allow(Call call, String verb) {
+    User user = call.user();
+    var wanted =
+        new Attributes(
+            verb,
+            call.type().group(),
+            call.type().plural(),
+            call.subresource(),
+            call.namespace(),
+            call.name(),
+            "");
+    if (!authorizer.admits(user, wanted)) {
       String part = wanted.subresource().isEmpty() ? "" : "/" + wanted.subresource();
       String where =
           wanted.namespace().isEmpty()
