@@ -47,6 +47,7 @@
     <fabric8.version>7.5.2</fabric8.version>
     <grpc.version>1.85.1</grpc.version>
     <gson.version>2.14.0</gson.version>
+    <helm-java.version>0.0.21</helm-java.version>
     <jackson.version>2.20.0</jackson.version>
     <javaoperatorsdk.version>5.2.3</javaoperatorsdk.version>
     <jetcd.version>0.8.6</jetcd.version>
@@ -55,6 +56,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <logback.version>1.5.32</logback.version>
+    <luaj.version>3.0.1</luaj.version>
     <netty.version>4.2.17.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>

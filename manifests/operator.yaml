@@ -1,11 +1,14 @@
+# Made from charts/kvorum with its default values: ./kvorum test ChartsTest -- -Dgolden=rewrite
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: kvorum-operator
-  namespace: kvorum-system
+  namespace: "kvorum-system"
   labels:
     app.kubernetes.io/name: kvorum
     app.kubernetes.io/component: operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.1.0"
 spec:
   replicas: 1
   selector:
@@ -17,18 +20,22 @@ spec:
       labels:
         app.kubernetes.io/name: kvorum
         app.kubernetes.io/component: operator
+        app.kubernetes.io/instance: "kvorum"
+        app.kubernetes.io/version: "0.1.0"
     spec:
       serviceAccountName: kvorum-operator
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
       containers:
         - name: operator
           image: ghcr.io/kvorum/operator:0.1.0
-          args: [--health-address=0.0.0.0:8080]
+          imagePullPolicy: IfNotPresent
+          args:
+            - --health-address=0.0.0.0:8080
+            - --store-repository=ghcr.io/kvorum/store
+            - --renewals=1
           env:
             - name: POD_NAMESPACE
               valueFrom:
@@ -39,36 +46,38 @@ spec:
                 fieldRef:
                   fieldPath: metadata.name
           ports:
-            - name: health
+            - name: http
               containerPort: 8080
           startupProbe:
             httpGet:
               path: /readyz
-              port: health
+              port: http
             periodSeconds: 1
             failureThreshold: 120
           livenessProbe:
             httpGet:
               path: /livez
-              port: health
+              port: http
             periodSeconds: 20
             failureThreshold: 6
           readinessProbe:
             httpGet:
               path: /readyz
-              port: health
+              port: http
             periodSeconds: 5
+          terminationMessagePolicy: FallbackToLogsOnError
           resources:
+            limits:
+              memory: 512Mi
             requests:
               cpu: 50m
               memory: 192Mi
-            limits:
-              memory: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
             capabilities:
-              drop: [ALL]
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
           volumeMounts:
             - name: tmp
               mountPath: /tmp

@@ -1,69 +1,110 @@
-# The rights of the operator. Each rule names the call that needs it; a test compares them with what
-# the operator asks for.
+# Made from charts/kvorum with its default values: ./kvorum test ChartsTest -- -Dgolden=rewrite
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: kvorum-operator
-  namespace: kvorum-system
+  namespace: "kvorum-system"
+  labels:
+    app.kubernetes.io/name: kvorum
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.1.0"
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: kvorum-operator
+  labels:
+    app.kubernetes.io/name: kvorum
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.1.0"
 rules:
-  # Desired state; its status is written, and the finalizer by which volumes go or stay.
+  # Clusters: the operator writes their status, and the finalizer that decides about their volumes.
   - apiGroups: [kvorum.io]
     resources: [storeclusters]
     verbs: [get, list, watch, patch]
-  - apiGroups: [kvorum.io]
-    resources: [storeclusters/status]
-    verbs: [get, update]
-  # Owner references that block deletion need this where that admission check is on.
-  - apiGroups: [kvorum.io]
-    resources: [storeclusters/finalizers]
-    verbs: [update]
-  # Member records.
+  # Its records of members.
   - apiGroups: [kvorum.io]
     resources: [storemembers]
     verbs: [get, list, watch, create, patch, delete]
+  # Operations: it carries them out, and deletes them when their time is over.
   - apiGroups: [kvorum.io]
-    resources: [storemembers/status]
-    verbs: [get, update]
-  # Members: created, labelled with their role, deleted.
+    resources: [storeoperations]
+    verbs: [get, list, watch, delete]
+  - apiGroups: [kvorum.io]
+    resources: [storeclusters/status, storemembers/status, storeoperations/status]
+    verbs: [update]
+  # Members and their volumes. A patch labels a Pod with its role, or grows a volume.
   - apiGroups: [""]
-    resources: [pods]
+    resources: [pods, persistentvolumeclaims]
     verbs: [get, list, watch, create, patch, delete]
-  # Volumes: created, grown, deleted by retention.
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    verbs: [get, list, watch, create, patch, delete]
-  # Peer and client Service; the ConfigMap with the bootstrap state.
+  # Two Services, a ConfigMap and a disruption budget for each cluster. Kubernetes deletes them with it.
   - apiGroups: [""]
     resources: [services, configmaps]
     verbs: [get, list, watch, create, patch]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list, watch, create, patch]
-  # Whether the node of a silent member still lives.
+  # It writes Events about clusters, and reads those of a Pod that does not start.
   - apiGroups: [""]
-    resources: [nodes]
-    verbs: [get, list, watch]
-  # Certificates: read from their source, issued, and written for the members.
+    resources: [events]
+    verbs: [list, create]
+  # Certificates, each Secret by its name.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, update]
   - apiGroups: [cert-manager.io]
     resources: [certificates]
     verbs: [get, create, update]
-  # Its own are written; those of a Pod that does not start are read.
+  # Whether the node of a silent member is ready, and its zone.
   - apiGroups: [""]
-    resources: [events]
-    verbs: [list, create, patch]
+    resources: [nodes]
+    verbs: [list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: kvorum-view
+  labels:
+    app.kubernetes.io/name: kvorum
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.1.0"
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+rules:
+  - apiGroups: [kvorum.io]
+    resources: [storeclusters, storemembers, storeoperations]
+    verbs: [get, list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: kvorum-edit
+  labels:
+    app.kubernetes.io/name: kvorum
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.1.0"
+    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+rules:
+  # Who has `edit` may create Pods and read Secrets already, so this gives nothing more.
+  - apiGroups: [kvorum.io]
+    resources: [storeclusters, storeoperations]
+    verbs: [get, list, watch, create, update, patch, delete]
+  - apiGroups: [kvorum.io]
+    resources: [storeclusters/scale]
+    verbs: [get, update, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: kvorum-operator
+  labels:
+    app.kubernetes.io/name: kvorum
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.1.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -71,24 +112,38 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: kvorum-operator
-    namespace: kvorum-system
+    namespace: "kvorum-system"
 ---
-# Leader election among the operator's replicas.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: kvorum-operator-leader
-  namespace: kvorum-system
+  namespace: "kvorum-system"
+  labels:
+    app.kubernetes.io/name: kvorum
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.1.0"
 rules:
+  # The Lease of the operator that acts. It is renewed by a patch, and given up by an update.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    verbs: [get, create, update, patch]
+    verbs: [create]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [get, update, patch]
+    resourceNames: [kvorum-operator]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: kvorum-operator-leader
-  namespace: kvorum-system
+  namespace: "kvorum-system"
+  labels:
+    app.kubernetes.io/name: kvorum
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/instance: "kvorum"
+    app.kubernetes.io/version: "0.1.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -96,4 +151,4 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: kvorum-operator
-    namespace: kvorum-system
+    namespace: "kvorum-system"

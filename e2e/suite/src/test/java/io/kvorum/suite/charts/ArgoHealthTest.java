@@ -1,0 +1,60 @@
+package io.kvorum.suite.charts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.kvorum.testkit.ProjectRoot;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.TestFactory;
+import org.luaj.vm2.Globals;
+import org.luaj.vm2.LuaTable;
+import org.luaj.vm2.LuaValue;
+import org.luaj.vm2.lib.jse.JsePlatform;
+
+/// Argo CD's health check for a StoreCluster, with the cases beside it in Argo CD's own format.
+final class ArgoHealthTest {
+
+  private static final Path FOLDER =
+      ProjectRoot.find().resolve("manifests/argocd/kvorum.io/StoreCluster");
+
+  @TestFactory
+  Stream<DynamicTest> cases() throws IOException {
+    return yaml("health_test.yaml")
+        .required("tests")
+        .valueStream()
+        .map(each -> DynamicTest.dynamicTest(each.path("inputPath").asText(), () -> check(each)));
+  }
+
+  private static void check(JsonNode test) throws IOException {
+    Globals lua = JsePlatform.standardGlobals();
+    lua.set("obj", value(yaml(test.path("inputPath").asText())));
+    LuaValue health = lua.load(Files.readString(FOLDER.resolve("health.lua"))).call();
+    assertThat(health.get("status").tojstring())
+        .isEqualTo(test.at("/healthStatus/status").asText());
+    assertThat(health.get("message").tojstring())
+        .isEqualTo(test.at("/healthStatus/message").asText());
+  }
+
+  private static LuaValue value(JsonNode json) {
+    if (json.isBoolean()) {
+      return LuaValue.valueOf(json.asBoolean());
+    }
+    if (json.isValueNode()) {
+      return json.isNumber() ? LuaValue.valueOf(json.asInt()) : LuaValue.valueOf(json.asText());
+    }
+    var table = new LuaTable();
+    json.properties().forEach(field -> table.set(field.getKey(), value(field.getValue())));
+    for (int i = 0; json.has(i); i++) {
+      table.set(i + 1, value(json.get(i)));
+    }
+    return table;
+  }
+
+  private static JsonNode yaml(String file) throws IOException {
+    return Chart.objects(Files.readString(FOLDER.resolve(file))).getFirst();
+  }
+}

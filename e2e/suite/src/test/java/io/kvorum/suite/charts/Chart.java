@@ -1,0 +1,117 @@
+package io.kvorum.suite.charts;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.MappingIterator;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import com.marcnuri.helm.Helm;
+import io.kvorum.testkit.ProjectRoot;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/// A chart of this project, with the release and the namespace that tests give it.
+public enum Chart {
+  OPERATOR("kvorum", "kvorum", "kvorum-system"),
+  CLUSTER("kvorum-cluster", "demo", "default");
+
+  /// The lock of all tests that call Helm: the library is one Go program with one output.
+  public static final String HELM = "helm";
+
+  private final String chart;
+  private final String release;
+  private final String namespace;
+
+  Chart(String chart, String release, String namespace) {
+    this.chart = chart;
+    this.release = release;
+    this.namespace = namespace;
+  }
+
+  public Path folder() {
+    return ProjectRoot.find().resolve("manifests/charts").resolve(chart);
+  }
+
+  /// The files of values that tests render it with.
+  public List<Path> examples() throws IOException {
+    Path examples = ProjectRoot.find().resolve("e2e/suite/src/test/resources/charts");
+    try (Stream<Path> files = Files.list(examples.resolve(chart))) {
+      return files.filter(file -> file.toString().endsWith(".yaml")).sorted().toList();
+    }
+  }
+
+  /// `helm template` with these values, in YAML.
+  public String render(String values) throws IOException {
+    return withFile(
+        values,
+        file ->
+            new Helm(folder())
+                .template()
+                .withName(release)
+                .withNamespace(namespace)
+                .withValuesFile(file)
+                .call());
+  }
+
+  /// `helm upgrade --install`; returns what it prints, with the notes.
+  public String install(Path kubeconfig, String values) throws IOException {
+    return withFile(
+        values,
+        file ->
+            new Helm(folder())
+                .upgrade()
+                .install()
+                .withName(release)
+                .withNamespace(namespace)
+                .withKubeConfig(kubeconfig)
+                .withValuesFile(file)
+                .call()
+                .getOutput());
+  }
+
+  public void uninstall(Path kubeconfig) {
+    Helm.uninstall(release).withNamespace(namespace).withKubeConfig(kubeconfig).call();
+  }
+
+  private static String withFile(String values, Function<Path, String> helm) throws IOException {
+    Path file = Files.writeString(Files.createTempFile("values", ".yaml"), values);
+    try {
+      return helm.apply(file);
+    } finally {
+      Files.delete(file);
+    }
+  }
+
+  /// A CRD that takes anything, in place of one that another project installs.
+  public static String openDefinition(String group, String kind) {
+    return """
+    apiVersion: apiextensions.k8s.io/v1
+    kind: CustomResourceDefinition
+    metadata: {name: %3$s.%1$s}
+    spec:
+      group: %1$s
+      scope: Namespaced
+      names: {kind: %2$s, plural: %3$s}
+      versions:
+        - name: v1
+          served: true
+          storage: true
+          schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
+    """
+        .formatted(group, kind, kind.toLowerCase(Locale.ROOT) + "s");
+  }
+
+  /// The documents of a YAML text.
+  public static List<JsonNode> objects(String yaml) {
+    try (MappingIterator<JsonNode> documents =
+        new YAMLMapper().readerFor(JsonNode.class).readValues(yaml)) {
+      return documents.readAll().stream().filter(JsonNode::isObject).toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException("not YAML:\n" + yaml, e);
+    }
+  }
+}

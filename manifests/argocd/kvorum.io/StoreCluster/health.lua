@@ -1,0 +1,31 @@
+-- The health of a StoreCluster for Argo CD, by its verdict and the conditions Stalled and Ready.
+local status = obj.status or {}
+local conditions = {}
+for _, condition in ipairs(status.conditions or {}) do
+  conditions[condition.type] = condition
+end
+
+local function holds(name)
+  return conditions[name] ~= nil and conditions[name].status == "True"
+end
+
+local ready = conditions["Ready"]
+if ready == nil or status.observedGeneration ~= obj.metadata.generation then
+  return { status = "Progressing", message = "the operator has not seen this spec yet" }
+end
+if holds("Stalled") then
+  return { status = "Degraded", message = conditions["Stalled"].message }
+end
+if status.verdict == "Down" or status.verdict == "Degraded" then
+  return { status = "Degraded", message = ready.message }
+end
+if status.verdict == "Hibernated" then
+  return { status = "Suspended", message = ready.message }
+end
+if obj.spec.paused then
+  return { status = "Suspended", message = "spec.paused is true" }
+end
+if holds("Ready") then
+  return { status = "Healthy", message = ready.message }
+end
+return { status = "Progressing", message = ready.message }

@@ -1,0 +1,19 @@
+tests:
+  - inputPath: testdata/new.yaml
+    healthStatus: {status: Progressing, message: the operator has not seen this spec yet}
+  - inputPath: testdata/edited.yaml
+    healthStatus: {status: Progressing, message: the operator has not seen this spec yet}
+  - inputPath: testdata/forming.yaml
+    healthStatus: {status: Progressing, message: demo-1 starts and forms the cluster}
+  - inputPath: testdata/healthy.yaml
+    healthStatus: {status: Healthy, message: 3 of 3 members serve}
+  - inputPath: testdata/degraded.yaml
+    healthStatus: {status: Degraded, message: demo-3 is not well}
+  - inputPath: testdata/down.yaml
+    healthStatus: {status: Degraded, message: no quorum answers}
+  - inputPath: testdata/stalled.yaml
+    healthStatus: {status: Degraded, message: Secret store-tls does not exist}
+  - inputPath: testdata/paused.yaml
+    healthStatus: {status: Suspended, message: spec.paused is true}
+  - inputPath: testdata/hibernated.yaml
+    healthStatus: {status: Suspended, message: spec.replicas is 0}

@@ -1,0 +1,35 @@
+{{- if .Values.networkPolicy.enabled }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  {{- include "kvorum-cluster.metadata" . | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels:
+      kvorum.io/cluster: {{ include "kvorum-cluster.name" . | quote }}
+  policyTypes: [Ingress]
+  ingress:
+    # The other members, and the operator. On the peer port it checks which certificate a member shows.
+    - ports: [{port: 2379, protocol: TCP}, {port: 2380, protocol: TCP}]
+      from:
+        - podSelector:
+            matchLabels:
+              kvorum.io/cluster: {{ include "kvorum-cluster.name" . | quote }}
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: {{ .Values.networkPolicy.operatorNamespace | quote }}
+          podSelector:
+            matchLabels:
+              app.kubernetes.io/name: kvorum
+              app.kubernetes.io/component: operator
+    {{- with .Values.networkPolicy.clients }}
+    - ports: [{port: 2379, protocol: TCP}]
+      from:
+        {{- toYaml . | nindent 8 }}
+    {{- end }}
+    {{- with .Values.networkPolicy.scrapers }}
+    - ports: [{port: 2381, protocol: TCP}]
+      from:
+        {{- toYaml . | nindent 8 }}
+    {{- end }}
+{{- end }}

@@ -1,0 +1,8 @@
+{{- $spec := deepCopy .Values.spec }}
+{{- $_ := set $spec "version" (default .Chart.AppVersion $spec.version) -}}
+apiVersion: kvorum.io/v1alpha1
+kind: StoreCluster
+metadata:
+  {{- include "kvorum-cluster.metadata" . | nindent 2 }}
+spec:
+  {{- toYaml $spec | nindent 2 }}
