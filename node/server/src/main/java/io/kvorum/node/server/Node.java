@@ -165,7 +165,8 @@ final class Node {
 
   private ExitCode run(DataDirectory directory) throws IOException {
     TlsPlanes tls = TlsPlanes.load(config);
-    var metrics = new MemberMetrics(config.extensiveMetrics(), config.comparisons());
+    var metrics =
+        new MemberMetrics(config.extensiveMetrics(), config.comparisons(), config.dataDirectory());
     MemberConfig.Peers peers = MemberConfigs.peers(config, tls);
     try (EventLoops loops = EventLoops.start("client-io");
         var port = new PeerPort(peers, config.limits().maxRequestBytes())) {

@@ -33,6 +33,9 @@ public final class Counters {
 
   public final Timings rangesRefused = new Timings(0.0001, 20);
 
+  /// Puts, deletions and writing transactions that succeeded, from their request to their answer.
+  public final Timings writesAnswered = new Timings(0.0001, 20);
+
   public final Timings backups = new Timings(0.01, 17);
   public final Timings defragmentations = new Timings(0.1, 13);
   public final Timings hashes = new Timings(0.01, 15);

@@ -269,6 +269,8 @@ public final class KvService extends KVGrpc.KVImplBase {
 
   /// A command that was applied.
   private abstract static class Writing<T> extends Unary<T> {
+    private final long beganNanos = System.nanoTime();
+
     Writing(Backend backend, StreamObserver<T> client) {
       super(backend, client);
     }
@@ -279,6 +281,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     protected void succeeded(Answer answer) {
       if (answer instanceof Answer.Applied(Outcome.Success success)) {
         respond(response(success));
+        backend.counters().writesAnswered.took(System.nanoTime() - beganNanos);
       } else {
         throw Invariant.unreachable("a command is answered by its outcome");
       }

@@ -18,10 +18,13 @@ import io.prometheus.metrics.model.registry.Collector;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
+import java.io.File;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.ToDoubleFunction;
 
 /// The metrics of a member. What the member counts itself is read from its status when somebody
@@ -54,7 +57,8 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     record Running(MemberStatus status) implements Source {}
   }
 
-  public MemberMetrics(boolean extensive, MemberConfig.Comparisons comparisons) {
+  public MemberMetrics(
+      boolean extensive, MemberConfig.Comparisons comparisons, Path dataDirectory) {
     grpc = new GrpcMetrics(registry, extensive);
     logSync =
         histogram("etcd_disk_wal_fsync_duration_seconds", "Time of a sync of the log to disk.");
@@ -80,6 +84,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     registerStanding();
     registerTotals();
     registerFeatures(comparisons);
+    registerVolume(dataDirectory.toFile());
     new PeerMetrics(registry, this::member).register();
     ProcessMetrics.register(registry);
   }
@@ -182,6 +187,22 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
                 .set(FeatureGates.isOn(gate, comparisons) ? 1 : 0));
   }
 
+  private void registerVolume(File data) {
+    bytes("kvorum_volume_size_bytes", "Size of the data's file system.", data::getTotalSpace);
+    bytes(
+        "kvorum_volume_available_bytes",
+        "Free space that the member may use.",
+        data::getUsableSpace);
+  }
+
+  private void bytes(String name, String help, LongSupplier value) {
+    GaugeWithCallback.builder()
+        .name(name)
+        .help(help)
+        .callback(callback -> callback.call((double) value.getAsLong()))
+        .register(registry);
+  }
+
   private void registerStanding() {
     standing(
         "etcd_server_has_leader", "Whether a leader is known.", s -> s.leaderId() != 0 ? 1 : 0);
@@ -265,6 +286,10 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
                   });
               return histogram.build();
             });
+    timings(
+        "kvorum_write_duration_seconds",
+        "Time from a write's request to its answer.",
+        c -> c.writesAnswered);
     timings("etcd_disk_backend_snapshot_duration_seconds", "Time of a backup.", c -> c.backups);
     timings(
         "etcd_disk_backend_defrag_duration_seconds",

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class MetricsPageTest {
 
   private static final Pattern ROW =
-      Pattern.compile("\\| `(\\w+)` \\| (\\w+) \\| ([\\w, ]*) \\| (.*) \\|");
+      Pattern.compile("\\| `((?!kvorum_)\\w+)` \\| (\\w+) \\| ([\\w, ]*) \\| (.*) \\|");
 
   private static final Pattern SAMPLE = Pattern.compile("(\\w+)(?:\\{(.*)\\})? \\S+");
   private static final Pattern LABEL = Pattern.compile("(\\w+)=\"");
@@ -40,7 +40,7 @@ final class MetricsPageTest {
   /// A metric on a page; its labels are unknown while it has no sample.
   private record Metric(String type, Optional<String> labels) {}
 
-  /// A row of docs/metrics.md.
+  /// A row of etcd's metrics in docs/metrics.md.
   private record Row(String type, String labels, String here) {
     boolean isMissing() {
       return here.startsWith("missing: ");
@@ -187,6 +187,27 @@ final class MetricsPageTest {
               "etcd_server_version{server_version=\"3.6.")
           .doesNotContain("process_open_fds 0\n", "process_resident_memory_bytes 0\n");
     }
+  }
+
+  @Test
+  void volume_isTheFileSystemOfTheData() throws IOException {
+    try (var front = new TrialFront("http", "--data-dir=" + folder)) {
+      String page = Http.get(front.url("http") + "/metrics").body();
+      double size = value(page, "kvorum_volume_size_bytes");
+
+      assertThat(size).isEqualTo((double) Files.getFileStore(folder).getTotalSpace());
+      assertThat(value(page, "kvorum_volume_available_bytes"))
+          .isPositive()
+          .isLessThanOrEqualTo(size);
+    }
+  }
+
+  private static double value(String page, String name) {
+    return page.lines()
+        .filter(line -> line.startsWith(name + " "))
+        .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+        .findFirst()
+        .orElseThrow();
   }
 
   /// What releases of Prometheus ask for, the newest first; others ask for anything.

@@ -50,7 +50,8 @@ class TrialFront implements AutoCloseable {
         new Front(
             config,
             loops,
-            new MemberMetrics(config.extensiveMetrics(), config.comparisons()),
+            new MemberMetrics(
+                config.extensiveMetrics(), config.comparisons(), config.dataDirectory()),
             TlsPlanes.load(config).clients(),
             patience());
     front.requirePortsFree();
