@@ -14,6 +14,7 @@ import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -65,8 +66,7 @@ public final class Bundles {
       // Kubernetes can't answer now, or another operator was faster: what was found before stands.
       if (!asked.equals(subject)) {
         found =
-            new Encryption(
-                "", "reading the Secrets: " + Refusal.message(e), false, "", Instant.MAX);
+            new Encryption("", "reading the Secrets: " + Refusal.message(e), false, "", Map.of());
       }
     }
     subject = asked;
@@ -88,7 +88,7 @@ public final class Bundles {
     /// The bundle, once it is known to be usable.
     private @Nullable Certificates bundle;
 
-    private Instant expires = Instant.MAX;
+    private Map<Plane, Instant> expiry = Map.of();
 
     Pass(Settings settings, Secrets secrets, Plane plane, List<Pod> pods) {
       this.settings = settings;
@@ -133,13 +133,13 @@ public final class Bundles {
           waiting.isEmpty() ? "" : field + waiting,
           usable,
           bundle == null ? "" : bundle.pem("ca.crt"),
-          expires);
+          expiry);
     }
 
-    private void use(Certificates stored) throws CertificateException {
+    private void use(Certificates stored) {
+      expiry = CertificateCheck.expiry(stored).map(end -> Map.of(plane, end)).orElse(Map.of());
       if (stored.equals(bundle) || CertificateCheck.fault(stored, false, List.of()).isEmpty()) {
         bundle = stored;
-        expires = stored.chain("tls.crt").getFirst().getNotAfter().toInstant();
       }
     }
 

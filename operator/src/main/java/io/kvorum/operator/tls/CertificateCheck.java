@@ -6,7 +6,12 @@ import io.kvorum.operator.store.Endpoint.Certificates;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import javax.security.auth.x500.X500Principal;
 
 /// Judges certificates before a member has to live with them.
 final class CertificateCheck {
@@ -43,6 +48,29 @@ final class CertificateCheck {
     } catch (GeneralSecurityException e) {
       return "Secret %s: %s".formatted(own.secret(), e.getMessage());
     }
+  }
+
+  /// When the certificate, one of its chain, or its authority expires, whichever is first. It may
+  /// be past. Empty if the Secret holds no certificates.
+  static Optional<Instant> expiry(Certificates own) {
+    try {
+      List<X509Certificate> chain = own.chain("tls.crt");
+      X500Principal issuer = chain.getLast().getIssuerX500Principal();
+      // A renewed authority may stand beside its earlier certificate.
+      Optional<X509Certificate> authority =
+          own.chain("ca.crt").stream()
+              .filter(each -> each.getSubjectX500Principal().equals(issuer))
+              .max(Comparator.comparing(CertificateCheck::end));
+      return Stream.concat(chain.stream(), authority.stream())
+          .map(CertificateCheck::end)
+          .min(Comparator.naturalOrder());
+    } catch (CertificateException _) {
+      return Optional.empty();
+    }
+  }
+
+  private static Instant end(X509Certificate certificate) {
+    return certificate.getNotAfter().toInstant();
   }
 
   static boolean vouchesFor(X509Certificate authority, Certificates shown) {

@@ -1,6 +1,10 @@
 package io.kvorum.operator.tls;
 
+import io.kvorum.operator.pods.Plane;
 import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
 
 /// How the certificates of a cluster stand.
 ///
@@ -8,21 +12,32 @@ import java.time.Instant;
 /// @param waiting what a change of certificates waits for; empty if none is under way
 /// @param usable whether every plane has a bundle that a new Pod can mount
 /// @param authorities the text of those in the bundles
-/// @param expires when the first certificate in a bundle does
+/// @param expiries when the bundle of each plane expires, or has expired
 public record Encryption(
-    String fault, String waiting, boolean usable, String authorities, Instant expires) {
+    String fault,
+    String waiting,
+    boolean usable,
+    String authorities,
+    Map<Plane, Instant> expiries) {
 
-  public static final Encryption NONE = new Encryption("", "", true, "", Instant.MAX);
+  public static final Encryption NONE = new Encryption("", "", true, "", Map.of());
 
   /// This plane and another, as one.
   Encryption and(Encryption other) {
     boolean both = usable && other.usable;
+    var all = new HashMap<>(expiries);
+    all.putAll(other.expiries);
     return new Encryption(
         fault.isEmpty() ? other.fault : fault,
         waiting.isEmpty() ? other.waiting : waiting,
         both,
         both ? authorities + other.authorities : "",
-        expires.isBefore(other.expires) ? expires : other.expires);
+        Map.copyOf(all));
+  }
+
+  /// When the first bundle expires; [Instant#MAX] if there is none.
+  public Instant expires() {
+    return expiries.values().stream().min(Comparator.naturalOrder()).orElse(Instant.MAX);
   }
 
   /// Why no member may be given a new Pod; empty if it may.

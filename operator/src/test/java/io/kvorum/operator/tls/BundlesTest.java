@@ -16,6 +16,7 @@ import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.pods.Labels;
+import io.kvorum.operator.pods.Plane;
 import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.pods.Settings;
 import io.kvorum.operator.store.Endpoint.Certificates;
@@ -150,6 +151,30 @@ final class BundlesTest {
 
     assertThat(keep("null", 2).expires()).isEqualTo(first);
     assertThat(keep("null", 0).expires()).isEqualTo(first.plus(Duration.ofDays(61)));
+  }
+
+  @Test
+  void expiry_isToldByPlane() {
+    assertThat(keep("{}", 0).expiries()).containsOnlyKeys(Plane.PEER, Plane.CLIENT);
+  }
+
+  @Test
+  void expiry_isStillTold_whenItIsPast() throws Exception {
+    Certificates expired =
+        Authority.of(EMPTY, now.minus(Duration.ofDays(100))).issue(EMPTY, "member", HOSTS);
+    new Secrets(client, settings(OWN)).write(new Certificates(BUNDLE, expired.pems()));
+    secret("own", expired);
+
+    assertThat(keep(OWN, 0).expires()).isBefore(now);
+  }
+
+  @Test
+  void expiry_isThatOfTheAuthority_whenItEndsFirst() throws Exception {
+    Certificates authority = Authority.of(EMPTY, now.minus(Duration.ofDays(3_645))).own();
+    secret("own", new Authority(authority, now).issue(EMPTY, "member", HOSTS));
+
+    assertThat(keep(OWN, 0).expires())
+        .isBetween(now.plus(Duration.ofDays(4)), now.plus(Duration.ofDays(6)));
   }
 
   @Test
