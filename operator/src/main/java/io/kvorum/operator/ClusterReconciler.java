@@ -20,6 +20,8 @@ import io.kvorum.operator.act.Events;
 import io.kvorum.operator.act.Outcome;
 import io.kvorum.operator.act.Ownership;
 import io.kvorum.operator.act.Refusals;
+import io.kvorum.operator.metrics.ClusterFigures;
+import io.kvorum.operator.metrics.OperatorMetrics;
 import io.kvorum.operator.observe.Applied;
 import io.kvorum.operator.observe.Observer;
 import io.kvorum.operator.observe.OpenShift;
@@ -90,6 +92,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
   private final Actor actor;
   private final Ownership ownership;
   private final Events events;
+  private final OperatorMetrics metrics;
 
   /// What was written last, for the time until the watch shows it.
   private final Map<ResourceID, StoreCluster> written = new ConcurrentHashMap<>();
@@ -102,8 +105,14 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
   private final Map<ResourceID, Settings> lastSettings = new ConcurrentHashMap<>();
   private final Renewals renewals;
 
-  ClusterReconciler(KubernetesClient client, Stores stores, Options options, boolean watchesNodes) {
+  ClusterReconciler(
+      KubernetesClient client,
+      Stores stores,
+      Options options,
+      boolean watchesNodes,
+      OperatorMetrics metrics) {
     this.client = client;
+    this.metrics = metrics;
     this.openShift = new OpenShift(client);
     this.informers = new Informers(watchesNodes);
     this.podPolicy = options.podPolicy();
@@ -159,6 +168,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
     Report.Taken taken = taken(decision, outcome);
     StoreClusterStatus status =
         Report.of(settings, sight, taken, cluster.getMetadata().getGeneration(), before);
+    metrics.reconciled(id, ClusterFigures.of(settings.desired(), sight, status), step, outcome);
     log(id, step, outcome);
     events.tell(cluster, step, outcome);
     // After a write the next pass follows at once, and tells the details.
@@ -181,6 +191,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
       ResourceID id = ResourceID.fromResource(cached);
       StoreCluster cluster = newest(id, cached);
       StoreClusterStatus status = Failure.of(cluster, cause, clock.instant());
+      metrics.failed(id, status);
       if (!status.equals(cluster.getStatus()) && save(id, cluster, status)) {
         events.warn(cluster, status);
       }
@@ -226,6 +237,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
 
   private void forget(ResourceID id) {
     renewals.forget(id);
+    metrics.forget(id);
     written.remove(id);
     logged.remove(id);
     refusals.remove(id);

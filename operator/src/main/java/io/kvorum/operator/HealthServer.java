@@ -2,13 +2,15 @@ package io.kvorum.operator;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.kvorum.operator.metrics.OperatorMetrics;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 
-/// Answers the kubelet: `/livez` while the caches follow, `/readyz` once the operator runs.
+/// Answers the kubelet: `/livez` while the caches follow, `/readyz` once the operator runs. Answers
+/// Prometheus at `/metrics`.
 final class HealthServer implements AutoCloseable {
 
   private static final int BACKLOG = 16;
@@ -32,6 +34,19 @@ final class HealthServer implements AutoCloseable {
     server.createContext("/readyz", exchange -> answer(exchange, ready));
     server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
     server.start();
+  }
+
+  void serve(OperatorMetrics metrics) {
+    server.createContext(
+        "/metrics",
+        exchange -> {
+          byte[] page = metrics.page();
+          exchange.getResponseHeaders().set("Content-Type", OperatorMetrics.CONTENT_TYPE);
+          exchange.sendResponseHeaders(200, page.length);
+          try (var body = exchange.getResponseBody()) {
+            body.write(page);
+          }
+        });
   }
 
   int port() {

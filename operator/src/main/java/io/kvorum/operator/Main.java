@@ -13,10 +13,12 @@ import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
 import io.javaoperatorsdk.operator.processing.event.rate.LinearRateLimiter;
 import io.javaoperatorsdk.operator.processing.retry.GenericRetry;
 import io.kvorum.crds.StoreCluster;
+import io.kvorum.operator.metrics.OperatorMetrics;
 import io.kvorum.operator.store.Stores;
 import java.io.IOException;
 import java.security.Security;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
@@ -89,10 +91,12 @@ public final class Main {
       LOG.info("the operator may not watch Nodes: it knows no zones, and sees a lost node late");
     }
     var leadership = new Leadership(client, options);
-    var reconciler = new ClusterReconciler(client, new Stores(), options, watchesNodes);
-    Operator operator = operator(client, reconciler, leadership, options);
+    var metrics = new OperatorMetrics(InstantSource.system());
+    var reconciler = new ClusterReconciler(client, new Stores(), options, watchesNodes, metrics);
+    Operator operator = operator(client, reconciler, leadership, options, metrics);
     var started = new AtomicBoolean();
     var health = new HealthServer(options, () -> !started.get() || isAlive(operator), started::get);
+    health.serve(metrics);
     operator.start();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(operator, leadership), "stop"));
     started.set(true);
@@ -114,8 +118,10 @@ public final class Main {
       KubernetesClient client,
       ClusterReconciler reconciler,
       Leadership leadership,
-      Options options) {
-    var operator = new Operator(overrider -> configure(overrider, client, leadership));
+      Options options,
+      OperatorMetrics metrics) {
+    var operator =
+        new Operator(overrider -> configure(overrider.withMetrics(metrics), client, leadership));
     operator.register(reconciler, overrider -> configure(overrider, options));
     return operator;
   }

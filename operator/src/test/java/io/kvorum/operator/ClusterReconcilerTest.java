@@ -15,6 +15,7 @@ import io.fabric8.mockwebserver.http.RecordedRequest;
 import io.javaoperatorsdk.operator.Operator;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterSpec;
+import io.kvorum.operator.metrics.OperatorMetrics;
 import io.kvorum.operator.plan.Naming;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.pods.ClusterObjects;
@@ -22,8 +23,10 @@ import io.kvorum.operator.pods.Settings;
 import io.kvorum.operator.store.Stores;
 import io.kvorum.testkit.Await;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +52,8 @@ final class ClusterReconcilerTest {
   private final KubernetesMockServer server =
       new KubernetesMockServer(
           new Context(), new MockWebServer(), new HashMap<>(), new Api(), false);
+
+  private final OperatorMetrics metrics = new OperatorMetrics(InstantSource.system());
 
   record Mishap(String request, MockResponse answer) {}
 
@@ -130,8 +135,12 @@ final class ClusterReconcilerTest {
   }
 
   @Test
-  void passThatFails_isTold() {
+  void passThatFails_isTold() throws IOException {
     awaitStalled("{size: much}", "much", _ -> {});
+
+    assertThat(new String(metrics.page(), StandardCharsets.UTF_8))
+        .containsPattern("reconcile_duration_seconds_count.*\"demo\".*\"error\"} [1-9]")
+        .containsPattern("reconcile_duration_seconds_count.*\"demo\".*\"success\"} 0");
   }
 
   @Test
@@ -159,9 +168,9 @@ final class ClusterReconcilerTest {
       client.getConfiguration().setWatchReconnectInterval(200);
       before.accept(client);
       Options options = Options.parse(List.of("--leader-elect=false"), Map.of());
-      var reconciler = new ClusterReconciler(client, stores, options, true);
+      var reconciler = new ClusterReconciler(client, stores, options, true, metrics);
       Operator operator =
-          Main.operator(client, reconciler, new Leadership(client, options), options);
+          Main.operator(client, reconciler, new Leadership(client, options), options, metrics);
       operator.start();
       try {
         var cluster =

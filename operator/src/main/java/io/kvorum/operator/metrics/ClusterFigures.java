@@ -1,0 +1,62 @@
+package io.kvorum.operator.metrics;
+
+import io.fabric8.kubernetes.api.model.Condition;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.observe.Sight;
+import io.kvorum.operator.plan.Desired;
+import io.kvorum.operator.plan.Health;
+import io.kvorum.operator.plan.Member;
+import io.kvorum.operator.pods.Plane;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/// What the gauges say of one cluster: its status, and what a status has no number for.
+///
+/// @param wanted the voters that the spec asks for
+/// @param zones how many zones have a voter that is ready
+/// @param expiries when the certificate of each encrypted plane expires
+public record ClusterFigures(
+    StoreClusterStatus status,
+    int wanted,
+    boolean paused,
+    long zones,
+    Map<Plane, Instant> expiries) {
+
+  /// The reasons of `Available` while nobody can count on the cluster.
+  private static final Set<String> NOT_IN_SERVICE = Set.of("Forming", "Hibernated");
+
+  public static ClusterFigures of(Desired desired, Sight sight, StoreClusterStatus status) {
+    long zones =
+        sight.observed().members().stream()
+            .filter(ClusterFigures::isReadyVoter)
+            .map(Member::zone)
+            .filter(zone -> !zone.isEmpty())
+            .distinct()
+            .count();
+    return new ClusterFigures(
+        status, desired.replicas(), desired.paused(), zones, sight.encryption().expiries());
+  }
+
+  private static boolean isReadyVoter(Member member) {
+    return member.seesLeader() && member.health() instanceof Health.Up up && !up.learner();
+  }
+
+  ClusterFigures with(StoreClusterStatus newer) {
+    return new ClusterFigures(newer, wanted, paused, zones, expiries);
+  }
+
+  List<Condition> conditions() {
+    return Objects.requireNonNullElse(status.conditions(), List.of());
+  }
+
+  /// Whether a failure of the cluster is worth waking somebody.
+  boolean isInService() {
+    return !paused
+        && conditions().stream()
+            .anyMatch(each ->
+                each.getType().equals("Available") && !NOT_IN_SERVICE.contains(each.getReason()));
+  }
+}

@@ -1,0 +1,126 @@
+package io.kvorum.operator.metrics;
+
+import io.javaoperatorsdk.operator.processing.event.ResourceID;
+import io.kvorum.crds.OperationStatus;
+import io.kvorum.crds.StoreClusterStatus;
+import io.prometheus.metrics.core.metrics.GaugeWithCallback;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// How each cluster stands. A scrape reads the latest figures, so a series ends with its cluster,
+/// its operation or its reason.
+final class ClusterGauges {
+
+  private final PrometheusRegistry registry;
+  private final Map<ResourceID, ClusterFigures> clusters;
+  private final InstantSource clock;
+
+  /// Takes one series of a cluster, with the labels that follow `namespace` and `name`.
+  private interface Series {
+    void add(double value, String... labels);
+  }
+
+  ClusterGauges(
+      PrometheusRegistry registry, Map<ResourceID, ClusterFigures> clusters, InstantSource clock) {
+    this.registry = registry;
+    this.clusters = clusters;
+    this.clock = clock;
+  }
+
+  void register() {
+    gauge(
+        "kvorum_cluster_voters",
+        "Voters that the spec wants, that the store lists, and that are ready.",
+        ClusterGauges::voters,
+        "state");
+    gauge(
+        "kvorum_cluster_quorum",
+        "Voters that must be ready for the cluster to serve.",
+        (cluster, series) -> series.add(orZero(cluster.status().quorum())));
+    gauge(
+        "kvorum_cluster_in_service",
+        "0 while the cluster forms, sleeps or is paused; else 1.",
+        (cluster, series) -> series.add(cluster.isInService() ? 1 : 0));
+    gauge(
+        "kvorum_cluster_paused",
+        "Whether spec.paused is true.",
+        (cluster, series) -> series.add(cluster.paused() ? 1 : 0));
+    gauge(
+        "kvorum_cluster_verdict",
+        "1 for the verdict that the cluster has.",
+        (cluster, series) -> series.add(1, String.valueOf(cluster.status().verdict())),
+        "verdict");
+    gauge(
+        "kvorum_cluster_condition",
+        "1 for each condition, with the status and the reason that it has.",
+        ClusterGauges::conditions,
+        "type",
+        "status",
+        "reason");
+    gauge(
+        "kvorum_cluster_operation_seconds",
+        "Age of the operation that is under way.",
+        this::operation,
+        "kind");
+    gauge(
+        "kvorum_cluster_zones",
+        "Zones that have a ready voter.",
+        (cluster, series) -> series.add((double) cluster.zones()));
+    gauge(
+        "kvorum_certificate_expiry_timestamp_seconds",
+        "When the members' certificate or its authority expires, in seconds since 1970.",
+        ClusterGauges::expiries,
+        "plane");
+  }
+
+  private void gauge(
+      String name, String help, BiConsumer<ClusterFigures, Series> read, String... labelNames) {
+    GaugeWithCallback.builder()
+        .name(name)
+        .help(help)
+        .labelNames(ClusterLabels.names(labelNames))
+        .callback(callback ->
+            clusters.forEach((id, cluster) ->
+                read.accept(
+                    cluster,
+                    (value, labels) -> callback.call(value, ClusterLabels.values(id, labels)))))
+        .register(registry);
+  }
+
+  private static void voters(ClusterFigures cluster, Series series) {
+    StoreClusterStatus status = cluster.status();
+    series.add(cluster.wanted(), "wanted");
+    series.add(orZero(status.votingMembers()), "listed");
+    series.add(orZero(status.readyReplicas()), "ready");
+  }
+
+  private static void conditions(ClusterFigures cluster, Series series) {
+    cluster
+        .conditions()
+        .forEach(each -> series.add(1, each.getType(), each.getStatus(), each.getReason()));
+  }
+
+  private void operation(ClusterFigures cluster, Series series) {
+    OperationStatus operation = cluster.status().operation();
+    if (operation != null && operation.startedAt() != null) {
+      Duration age = Duration.between(Instant.parse(operation.startedAt()), clock.instant());
+      series.add((double) age.toSeconds(), String.valueOf(operation.kind()));
+    }
+  }
+
+  private static void expiries(ClusterFigures cluster, Series series) {
+    cluster
+        .expiries()
+        .forEach((plane, end) -> series.add((double) end.getEpochSecond(), plane.text()));
+  }
+
+  private static int orZero(@Nullable Integer number) {
+    return Objects.requireNonNullElse(number, 0);
+  }
+}

@@ -1,0 +1,178 @@
+package io.kvorum.operator.metrics;
+
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.javaoperatorsdk.operator.api.monitoring.Metrics;
+import io.javaoperatorsdk.operator.processing.Controller;
+import io.javaoperatorsdk.operator.processing.event.ResourceID;
+import io.kvorum.crds.OperationStatus;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.act.Outcome;
+import io.kvorum.operator.plan.Latches;
+import io.kvorum.operator.plan.Step;
+import io.prometheus.metrics.config.EscapingScheme;
+import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
+import io.prometheus.metrics.core.metrics.Counter;
+import io.prometheus.metrics.core.metrics.Gauge;
+import io.prometheus.metrics.core.metrics.GaugeWithCallback;
+import io.prometheus.metrics.core.metrics.Histogram;
+import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The metrics of the operator; docs/metrics.md lists them.
+///
+/// Only a reconciliation adds series of a cluster. So an operator on standby has none, and one that
+/// loses its lease exits.
+public final class OperatorMetrics implements Metrics {
+
+  public static final String CONTENT_TYPE = PrometheusTextFormatWriter.CONTENT_TYPE;
+
+  private static final double[] RECONCILE_SECONDS = {0.01, 0.025, 0.05, 0.1, 0.25, 1, 2.5, 10};
+
+  /// The steps that write nothing but the cluster's status.
+  private static final Set<Class<?>> NO_WRITES =
+      Set.of(Step.Wait.class, Step.Done.class, Step.SaveLatches.class);
+
+  private static final List<Class<? extends Outcome>> REFUSALS =
+      List.of(Outcome.Refused.class, Outcome.Conflict.class, Outcome.NotMade.class);
+
+  private final PrometheusRegistry registry = new PrometheusRegistry();
+  private final Map<ResourceID, ClusterFigures> clusters = new ConcurrentHashMap<>();
+  private final Histogram reconciliations =
+      Histogram.builder()
+          .name("kvorum_operator_reconcile_duration_seconds")
+          .help("Time of a reconciliation.")
+          .labelNames(ClusterLabels.names("result"))
+          .classicOnly()
+          .classicUpperBounds(RECONCILE_SECONDS)
+          .withoutExemplars()
+          .register(registry);
+  private final Counter operations =
+      counter("kvorum_operator_operations_total", "Operations that began.", "kind");
+  private final Counter steps =
+      counter("kvorum_operator_steps_total", "Writes to Kubernetes and to the store.", "step");
+  private final Counter refusals =
+      counter("kvorum_operator_refusals_total", "Steps that were tried and not made.", "reason");
+
+  /// The controller of StoreClusters, once it is registered.
+  private volatile @Nullable Controller<?> controller;
+
+  public OperatorMetrics(InstantSource clock) {
+    new ClusterGauges(registry, clusters, clock).register();
+    GaugeWithCallback.builder()
+        .name("kvorum_operator_leader")
+        .help("1 if this operator reconciles, 0 if it stands by.")
+        .callback(callback -> callback.call(leads() ? 1 : 0))
+        .register(registry);
+    String version = OperatorMetrics.class.getPackage().getImplementationVersion();
+    Gauge.builder()
+        .name("kvorum_operator_build_info")
+        .help("1, with the version of the operator.")
+        .labelNames("version")
+        .register(registry)
+        .labelValues(Objects.requireNonNullElse(version, "unpackaged"))
+        .set(1);
+  }
+
+  private Counter counter(String name, String help, String label) {
+    return Counter.builder()
+        .name(name)
+        .help(help)
+        .labelNames(ClusterLabels.names(label))
+        .withoutExemplars()
+        .register(registry);
+  }
+
+  private boolean leads() {
+    Controller<?> registered = controller;
+    return registered != null && registered.getEventProcessor().isRunning();
+  }
+
+  /// The text that `/metrics` answers with.
+  public byte[] page() throws IOException {
+    var page = new ByteArrayOutputStream();
+    PrometheusTextFormatWriter.create()
+        .write(page, registry.scrape(), EscapingScheme.UNDERSCORE_ESCAPING);
+    return page.toByteArray();
+  }
+
+  @Override
+  public void controllerRegistered(Controller<? extends HasMetadata> registered) {
+    if (registered.getConfiguration().getResourceClass().equals(StoreCluster.class)) {
+      controller = registered;
+    }
+  }
+
+  @Override
+  public <T> T timeControllerExecution(ControllerExecution<T> execution) throws Exception {
+    Controller<?> ours = controller;
+    if (ours == null || !ours.getConfiguration().getName().equals(execution.controllerName())) {
+      return execution.execute();
+    }
+    // Looked up first: a reconciliation that forgets the cluster must not bring its series back.
+    ResourceID id = execution.resourceID();
+    DistributionDataPoint success =
+        reconciliations.labelValues(ClusterLabels.values(id, "success"));
+    DistributionDataPoint result = reconciliations.labelValues(ClusterLabels.values(id, "error"));
+    long began = System.nanoTime();
+    try {
+      T answer = execution.execute();
+      result = success;
+      return answer;
+    } finally {
+      result.observe((System.nanoTime() - began) / 1e9);
+    }
+  }
+
+  /// A reconciliation has looked at the cluster and taken a step.
+  public void reconciled(ResourceID id, ClusterFigures figures, Step step, Outcome outcome) {
+    ClusterFigures before = clusters.put(id, figures);
+    OperationStatus operation = figures.status().operation();
+    if (before == null) {
+      countFromZero(id);
+    } else if (operation != null
+        && !Objects.equals(operation.id(), before.status().lastOperationID())) {
+      operations.labelValues(ClusterLabels.values(id, String.valueOf(operation.kind()))).inc();
+    }
+    if (outcome instanceof Outcome.Made) {
+      steps.labelValues(ClusterLabels.values(id, step.getClass().getSimpleName())).inc();
+    } else if (REFUSALS.contains(outcome.getClass())) {
+      refusals.labelValues(ClusterLabels.values(id, outcome.getClass().getSimpleName())).inc();
+    }
+  }
+
+  /// Prometheus sees no increase in a series that first appears with the value 1.
+  private void countFromZero(ResourceID id) {
+    Stream.of(Latches.Kind.values())
+        .forEach(kind -> operations.initLabelValues(ClusterLabels.values(id, kind.text())));
+    Stream.of(Step.class.getPermittedSubclasses())
+        .filter(step -> !NO_WRITES.contains(step))
+        .forEach(step -> steps.initLabelValues(ClusterLabels.values(id, step.getSimpleName())));
+    REFUSALS.forEach(
+        reason -> refusals.initLabelValues(ClusterLabels.values(id, reason.getSimpleName())));
+  }
+
+  /// Reconciliations keep failing, and the cluster's status says so.
+  public void failed(ResourceID id, StoreClusterStatus status) {
+    clusters.computeIfPresent(id, (_, figures) -> figures.with(status));
+  }
+
+  /// The cluster is deleted: all its series end.
+  public void forget(ResourceID id) {
+    clusters.remove(id);
+    reconciliations.removeIf(labels -> ClusterLabels.areOf(id, labels));
+    for (Counter counter : List.of(operations, steps, refusals)) {
+      counter.removeIf(labels -> ClusterLabels.areOf(id, labels));
+    }
+  }
+}
