@@ -1,0 +1,5 @@
+/// The chart's alerts and dashboards, and a real Prometheus that judges them.
+@NullMarked
+package io.kvorum.suite.monitoring;
+
+import org.jspecify.annotations.NullMarked;
