@@ -4,5 +4,6 @@ resources:
   - namespace.yaml
   - charts/kvorum/files/crds/storeclusters.kvorum.io.yaml
   - charts/kvorum/files/crds/storemembers.kvorum.io.yaml
+  - charts/kvorum/files/crds/storeoperations.kvorum.io.yaml
   - rbac.yaml
   - operator.yaml

@@ -28,6 +28,9 @@ final class CrdYamlTest {
   private static final Path FOLDER =
       Path.of(System.getProperty("kvorum.root"), "manifests/charts/kvorum/files/crds");
 
+  private static final List<Class<? extends HasMetadata>> TYPES =
+      List.of(StoreCluster.class, StoreMember.class, StoreOperation.class);
+
   private static final CRDPostProcessor COMPLETION =
       new CRDPostProcessor() {
         @Override
@@ -39,7 +42,7 @@ final class CrdYamlTest {
   @Test
   void yamlIsGeneratedFromTheTypes() throws IOException {
     Map<String, String> generated = generate();
-    assertThat(generated).hasSize(2);
+    assertThat(generated).hasSameSizeAs(TYPES);
     for (var file : generated.entrySet()) {
       Path path = FOLDER.resolve(file.getKey());
       if ("rewrite".equals(System.getProperty("golden"))) {
@@ -59,7 +62,7 @@ final class CrdYamlTest {
   private static Map<String, String> generate() throws IOException {
     var output = new InMemoryOutput();
     new CRDGenerator()
-        .customResourceClasses(StoreCluster.class, StoreMember.class)
+        .customResourceClasses(TYPES)
         .withImplicitPreserveUnknownFields(false)
         .withMinQuotes(true)
         .withPostProcessor(COMPLETION)
@@ -76,9 +79,10 @@ final class CrdYamlTest {
   /// `kubectl apply` would find a difference each time; and an object without a spec is refused.
   private static CustomResourceDefinition completed(CustomResourceDefinition crd) {
     Class<?> type =
-        crd.getSpec().getNames().getKind().equals("StoreCluster")
-            ? StoreCluster.class
-            : StoreMember.class;
+        TYPES.stream()
+            .filter(each -> each.getSimpleName().equals(crd.getSpec().getNames().getKind()))
+            .findFirst()
+            .orElseThrow();
     List<String> order =
         Stream.of(type.getAnnotationsByType(AdditionalPrinterColumn.class))
             .map(AdditionalPrinterColumn::name)
