@@ -23,6 +23,7 @@ import io.kvorum.operator.act.Refusals;
 import io.kvorum.operator.metrics.ClusterFigures;
 import io.kvorum.operator.metrics.OperatorMetrics;
 import io.kvorum.operator.observe.Applied;
+import io.kvorum.operator.observe.MemberCalls;
 import io.kvorum.operator.observe.Observer;
 import io.kvorum.operator.observe.OpenShift;
 import io.kvorum.operator.observe.Sight;
@@ -118,7 +119,8 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
     this.podPolicy = options.podPolicy();
     this.renewals = new Renewals(options.renewals());
     var applied = new Applied();
-    this.observer = new Observer(client, informers, stores, applied, clock);
+    this.observer =
+        new Observer(client, informers, new MemberCalls(client, stores), applied, clock);
     this.actor = new Actor(client, stores, informers, applied);
     this.ownership = new Ownership(client, informers);
     this.events = new Events(client, options.identity());
@@ -173,7 +175,9 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
     events.tell(cluster, step, outcome);
     // After a write the next pass follows at once, and tells the details.
     boolean canWait =
-        outcome instanceof Outcome.Made && before != null && gist(status).equals(gist(before));
+        outcome instanceof Outcome.Made
+            && before != null
+            && (step instanceof Step.SaveRequest || gist(status).equals(gist(before)));
     boolean saved = canWait || status.equals(before) || save(id, cluster, status);
     if (saved) {
       events.warn(cluster, status);

@@ -15,8 +15,10 @@ import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEven
 import io.kvorum.crds.Api;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
+import io.kvorum.crds.StoreOperation;
 import io.kvorum.operator.act.RecentWrites;
 import io.kvorum.operator.observe.ClusterState;
+import io.kvorum.operator.observe.OperationText;
 import io.kvorum.operator.plan.Naming;
 import io.kvorum.operator.pods.Labels;
 import java.util.LinkedHashMap;
@@ -34,6 +36,7 @@ final class Informers implements ClusterState, RecentWrites {
       List.of(
           StoreCluster.class,
           StoreMember.class,
+          StoreOperation.class,
           Pod.class,
           PersistentVolumeClaim.class,
           Service.class,
@@ -57,6 +60,7 @@ final class Informers implements ClusterState, RecentWrites {
       }
     }
     sources.put(StoreMember.class, allRecords(context));
+    sources.put(StoreOperation.class, allOperations(context));
     if (watchesNodes) {
       sources.put(Node.class, nodes(context));
     }
@@ -93,6 +97,18 @@ final class Informers implements ClusterState, RecentWrites {
         context);
   }
 
+  private static InformerEventSource<StoreOperation, StoreCluster> allOperations(
+      EventSourceContext<StoreCluster> context) {
+    return new InformerEventSource<>(
+        InformerEventSourceConfiguration.from(StoreOperation.class, StoreCluster.class)
+            .withNamespacesInheritedFromController()
+            .withSecondaryToPrimaryMapper((StoreOperation each) ->
+                Set.of(
+                    new ResourceID(OperationText.cluster(each), each.getMetadata().getNamespace())))
+            .build(),
+        context);
+  }
+
   /// Nodes wake nobody: their heartbeats would. Each pass looks at them.
   private static InformerEventSource<Node, StoreCluster> nodes(
       EventSourceContext<StoreCluster> context) {
@@ -108,6 +124,13 @@ final class Informers implements ClusterState, RecentWrites {
   public List<StoreMember> records(String namespace, String cluster) {
     return source(StoreMember.class)
         .list(namespace, record -> cluster.equals(record.getSpec().clusterName()))
+        .toList();
+  }
+
+  @Override
+  public List<StoreOperation> operations(String namespace, String cluster) {
+    return source(StoreOperation.class)
+        .list(namespace, operation -> cluster.equals(OperationText.cluster(operation)))
         .toList();
   }
 

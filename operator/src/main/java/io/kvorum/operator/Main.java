@@ -12,7 +12,6 @@ import io.javaoperatorsdk.operator.api.config.ConfigurationServiceOverrider;
 import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
 import io.javaoperatorsdk.operator.processing.event.rate.LinearRateLimiter;
 import io.javaoperatorsdk.operator.processing.retry.GenericRetry;
-import io.kvorum.crds.StoreCluster;
 import io.kvorum.operator.metrics.OperatorMetrics;
 import io.kvorum.operator.store.Stores;
 import java.io.IOException;
@@ -123,6 +122,7 @@ public final class Main {
     var operator =
         new Operator(overrider -> configure(overrider.withMetrics(metrics), client, leadership));
     operator.register(reconciler, overrider -> configure(overrider, options));
+    operator.register(new OperationReconciler(client), overrider -> configure(overrider, options));
     return operator;
   }
 
@@ -145,10 +145,8 @@ public final class Main {
         .withUseSSAToPatchPrimaryResource(false);
   }
 
-  private static void configure(
-      ControllerConfigurationOverrider<StoreCluster> overrider, Options options) {
+  private static void configure(ControllerConfigurationOverrider<?> overrider, Options options) {
     overrider
-        .withGenerationAware(true)
         .withRateLimiter(new LinearRateLimiter(RATE_PERIOD, PASSES_PER_PERIOD))
         .withRetry(
             new GenericRetry()

@@ -8,12 +8,15 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
+import io.kvorum.crds.StoreOperation;
 import io.kvorum.operator.observe.Applied;
+import io.kvorum.operator.observe.OperationText;
 import io.kvorum.operator.observe.Sight;
 import io.kvorum.operator.observe.StatusText;
 import io.kvorum.operator.plan.Health;
 import io.kvorum.operator.plan.Member;
 import io.kvorum.operator.plan.MemberRecord;
+import io.kvorum.operator.plan.Request;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.pods.ClusterObjects;
@@ -25,6 +28,7 @@ import io.kvorum.operator.store.Endpoint;
 import io.kvorum.operator.store.StoreException;
 import io.kvorum.operator.store.Stores;
 import java.net.HttpURLConnection;
+import java.time.Instant;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -91,6 +95,7 @@ public final class Actor {
       case Step.Inherit _ -> ownership.inherit(settings);
       case Step.CreateRecord create -> create(settings, ClusterObjects.record(settings, create));
       case Step.SaveRecord save -> save(namespace, sight, save);
+      case Step.SaveRequest save -> save(namespace, save, sight.observed().now());
       case Step.DeleteRecord(var name, var _) ->
           delete(client.resources(StoreMember.class).inNamespace(namespace).withName(name));
       case Step.CreateVolume(var name, var bytes, var scheme, var _) ->
@@ -210,6 +215,20 @@ public final class Actor {
       noteScheme(namespace, save.member(), save.record());
     }
     there.setStatus(StatusText.text(save.record()));
+    return written(client.resource(there).updateStatus());
+  }
+
+  /// Only over the progress that was seen: a late write would start a finished operation again.
+  private Outcome save(String namespace, Step.SaveRequest save, Instant now) {
+    Request seen = save.request();
+    StoreOperation there =
+        client.resources(StoreOperation.class).inNamespace(namespace).withName(seen.name()).get();
+    if (there == null
+        || !there.getMetadata().getUid().equals(seen.uid())
+        || !OperationText.progress(there).equals(seen.progress())) {
+      return new Outcome.NotMade("StoreOperation %s has changed".formatted(seen.name()));
+    }
+    there.setStatus(OperationText.status(there, save.progress(), now));
     return written(client.resource(there).updateStatus());
   }
 

@@ -112,6 +112,7 @@ public final class Events {
       case Step.UpdatePeerUrl _ -> "UpdatePeerUrl";
       case Step.ApplySupport _ -> "";
       case Step.SaveLatches _ -> "";
+      case Step.SaveRequest _ -> "";
       case Step.CreateRecord _ -> "";
       case Step.SaveRecord _ -> "";
       case Step.DeleteRecord _ -> "";
@@ -142,6 +143,7 @@ public final class Events {
       case Step.Inherit _ -> "";
       case Step.ApplySupport _ -> "";
       case Step.SaveLatches _ -> "";
+      case Step.SaveRequest _ -> "";
       case Step.Wait _ -> "";
       case Step.Done _ -> "";
     };

@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.kvorum.crds.StoreMember;
+import io.kvorum.crds.StoreOperation;
 import java.util.List;
 import java.util.Optional;
 
@@ -14,6 +15,8 @@ import java.util.Optional;
 public interface ClusterState {
 
   List<StoreMember> records(String namespace, String cluster);
+
+  List<StoreOperation> operations(String namespace, String cluster);
 
   List<Pod> pods(String namespace, String cluster);
 

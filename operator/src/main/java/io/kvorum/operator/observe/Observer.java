@@ -15,7 +15,6 @@ import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.operator.plan.Health;
 import io.kvorum.operator.plan.Latches;
-import io.kvorum.operator.plan.Listed;
 import io.kvorum.operator.plan.Member;
 import io.kvorum.operator.plan.Naming;
 import io.kvorum.operator.plan.Observed;
@@ -27,19 +26,10 @@ import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Labels;
-import io.kvorum.operator.pods.Plane;
-import io.kvorum.operator.pods.PodTemplate;
-import io.kvorum.operator.pods.Refusal;
 import io.kvorum.operator.pods.Settings;
-import io.kvorum.operator.store.Endpoint;
-import io.kvorum.operator.store.ListedMember;
 import io.kvorum.operator.store.StatusReply;
-import io.kvorum.operator.store.StoreException;
-import io.kvorum.operator.store.Stores;
 import io.kvorum.operator.store.Stores.StatusOutcome;
 import io.kvorum.operator.tls.Encryption;
-import io.kvorum.operator.tls.Secrets;
-import java.net.URI;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -59,21 +49,22 @@ import org.jspecify.annotations.Nullable;
 /// Looks at a cluster once: caches for Kubernetes, calls with deadlines for the store.
 public final class Observer {
 
-  /// Candidates for the member list that are asked before it counts as unknown.
-  private static final int LIST_ATTEMPTS = 2;
-
   private final KubernetesClient client;
   private final ClusterState caches;
-  private final Stores stores;
+  private final StoreState store;
   private final Applied applied;
   private final PodTrial trial;
   private final Clock clock;
 
   public Observer(
-      KubernetesClient client, ClusterState caches, Stores stores, Applied applied, Clock clock) {
+      KubernetesClient client,
+      ClusterState caches,
+      StoreState store,
+      Applied applied,
+      Clock clock) {
     this.client = client;
     this.caches = caches;
-    this.stores = stores;
+    this.store = store;
     this.applied = applied;
 
     this.trial = new PodTrial(client);
@@ -87,13 +78,8 @@ public final class Observer {
     Latches latches = StatusText.latches(cluster.getStatus());
     Map<String, StoreMember> records = records(settings);
     Map<String, Pod> pods = pods(settings);
-    var statuses = new TreeMap<String, StatusOutcome>();
-    Map<String, Endpoint> endpoints = endpoints(settings, pods, statuses);
-    statuses.putAll(stores.statuses(endpoints));
-    stores.keepOnly(
-        "." + naming.peerService() + "." + naming.namespace() + ".svc",
-        List.copyOf(endpoints.values()));
-
+    StoreState.Answers answers = store.ask(settings, latches, records.values(), pods);
+    Map<String, StatusOutcome> statuses = answers.statuses();
     Map<String, PersistentVolumeClaim> volumes = volumes(naming);
     var members = new ArrayList<Member>();
     for (StoreMember record : records.values()) {
@@ -105,7 +91,6 @@ public final class Observer {
               volume(settings, record, volumes.get(name)),
               health(latches, statuses.get(name))));
     }
-    Reading<List<ListedMember>> list = list(latches, statuses, endpoints);
     Instant now = clock.instant();
     var observed =
         new Observed(
@@ -113,7 +98,7 @@ public final class Observer {
             latches,
             supports(cluster, settings, areMarked(settings, records, members, volumes)),
             members,
-            listed(settings, latches, list, members),
+            answers.list(),
             Optional.ofNullable(cluster.getStatus())
                 .map(StoreClusterStatus::votingMembers)
                 .orElse(0),
@@ -123,8 +108,10 @@ public final class Observer {
                 encryption.usable()
                     ? trial.refusal(settings, settings.desired(), pods.values(), now)
                     : encryption.refusal(),
-                refused));
-    return new Sight(observed, details(pods, statuses, now), endpoints, records, encryption);
+                refused),
+            OperationText.requests(caches.operations(naming.namespace(), naming.cluster())));
+    return new Sight(
+        observed, details(pods, statuses, now), answers.endpoints(), records, encryption);
   }
 
   private Map<String, Pod> pods(Settings settings) {
@@ -162,31 +149,7 @@ public final class Observer {
 
   // ---- the store
 
-  /// Each Pod is asked as it was made, whatever the spec says by now. One whose Secret Kubernetes
-  /// does not hand out is put among the `silent`.
-  private Map<String, Endpoint> endpoints(
-      Settings settings, Map<String, Pod> pods, Map<String, StatusOutcome> silent) {
-    var endpoints = new TreeMap<String, Endpoint>();
-    var secrets = new Secrets(client, settings);
-    for (Pod pod : pods.values()) {
-      String address = pod.getStatus() == null ? null : pod.getStatus().getPodIP();
-      if (address != null && !address.isEmpty()) {
-        String name = pod.getMetadata().getName();
-        boolean https = "https".equals(Pods.annotation(pod, Labels.CLIENT_SCHEME));
-        try {
-          Endpoint.Certificates tls =
-              https ? secrets.read(PodTemplate.secret(pod, Plane.CLIENT)) : null;
-          endpoints.put(
-              name, new Endpoint(address, Naming.CLIENT_PORT, settings.naming().host(name), tls));
-        } catch (KubernetesClientException e) {
-          silent.put(name, new StatusOutcome.Silent(Refusal.words(e).orElseThrow(() -> e)));
-        }
-      }
-    }
-    return endpoints;
-  }
-
-  private static Health health(Latches latches, @Nullable StatusOutcome outcome) {
+  static Health health(Latches latches, @Nullable StatusOutcome outcome) {
     return switch (outcome) {
       case null -> new Health.Silent("it has no Pod that could answer");
       case StatusOutcome.Silent(var why) -> new Health.Silent(why);
@@ -204,78 +167,6 @@ public final class Observer {
       }
     }
     return "";
-  }
-
-  /// The list from one member: the leader by its own word, or else a voter that sees one.
-  private Reading<List<ListedMember>> list(
-      Latches latches, Map<String, StatusOutcome> statuses, Map<String, Endpoint> endpoints) {
-    var candidates = new ArrayList<String>();
-    statuses.forEach((name, outcome) -> {
-      if (health(latches, outcome) instanceof Health.Up up
-          && !up.learner()
-          && !up.leaderId().isEmpty()) {
-        candidates.add(up.leaderId().equals(up.memberId()) ? 0 : candidates.size(), name);
-      }
-    });
-    String why = "no voter answers that sees a leader";
-    for (String name : candidates.subList(0, Math.min(LIST_ATTEMPTS, candidates.size()))) {
-      try {
-        return new Reading.Known<>(stores.members(Objects.requireNonNull(endpoints.get(name))));
-      } catch (StoreException e) {
-        why = Objects.requireNonNullElse(e.getMessage(), why);
-      }
-    }
-    return new Reading.Unknown<>(why);
-  }
-
-  private Reading<List<Listed>> listed(
-      Settings settings, Latches latches, Reading<List<ListedMember>> list, List<Member> members) {
-    return switch (list) {
-      case Reading.Unknown<List<ListedMember>>(var why) -> new Reading.Unknown<>(why);
-      case Reading.Known<List<ListedMember>>(var entries) ->
-          new Reading.Known<>(
-              entries.stream()
-                  .map(entry ->
-                      new Listed(
-                          entry.id(),
-                          entry.name(),
-                          entry.peerUrls().isEmpty() ? "" : entry.peerUrls().getFirst(),
-                          entry.learner(),
-                          healthOf(settings, latches, entry, members)))
-                  .toList());
-    };
-  }
-
-  /// Of a member somebody else added: asked where it says clients find it.
-  private Health healthOf(
-      Settings settings, Latches latches, ListedMember entry, List<Member> members) {
-    boolean own =
-        members.stream()
-            .anyMatch(m ->
-                entry.id().equals(m.record().memberId())
-                    || entry.peerUrls().stream()
-                        .anyMatch(u -> settings.naming().isPeerUrlOf(m.name(), u)));
-    if (own || entry.clientUrls().isEmpty()) {
-      return new Health.Silent("it published no client URL");
-    }
-    try {
-      return healthAt(settings, latches, URI.create(entry.clientUrls().getFirst()));
-    } catch (IllegalArgumentException e) {
-      return new Health.Silent("its client URL cannot be dialled: " + e.getMessage());
-    }
-  }
-
-  private Health healthAt(Settings settings, Latches latches, URI url) {
-    boolean https = "https".equals(url.getScheme());
-    var endpoint =
-        new Endpoint(
-            Objects.requireNonNullElse(url.getHost(), ""),
-            url.getPort(),
-            Objects.requireNonNullElse(url.getHost(), ""),
-            https
-                ? new Secrets(client, settings).read(Plane.CLIENT.bundle(settings.naming()))
-                : null);
-    return health(latches, stores.statuses(Map.of(endpoint.host(), endpoint)).get(endpoint.host()));
   }
 
   // ---- Kubernetes

@@ -27,8 +27,14 @@ final class Membership {
     String reason =
         count(s)
             + (victim.well() ? "" : "; " + s.verdict(victim).why())
-            + (isLeaving(s, victim) ? "; its volume is being deleted" : "");
+            + (isLeaving(s, victim) ? "; " + whyLeaving(s, victim) : "");
     return Optional.of(remove(s, victim, reason));
+  }
+
+  private static String whyLeaving(Situation s, Seat seat) {
+    return s.isToBeReplaced(seat)
+        ? Requests.asker(s) + " asks to replace it"
+        : "its volume is being deleted";
   }
 
   /// One that has to leave and can; then one that is not well before one that is, one of the
@@ -82,10 +88,22 @@ final class Membership {
         .min(
             Comparator.comparing((Seat seat) -> s.verdict(seat) instanceof Verdict.Failed)
                 .thenComparing(seat -> !s.wasReplaced(seat.name())))
-        .map(seat -> replace(s, seat, s.verdict(seat)));
+        .map(seat -> replace(s, seat, verdictOnDue(s, seat)));
   }
 
+  /// A member that is replaced on request counts as failed, unless its data is gone.
+  private static Verdict verdictOnDue(Situation s, Seat seat) {
+    Verdict verdict = s.verdict(seat);
+    return s.isToBeReplaced(seat) && !(verdict instanceof Verdict.DataGone)
+        ? new Verdict.Failed(verdict.why() + "; " + whyLeaving(s, seat))
+        : verdict;
+  }
+
+  /// A request waits for no policy, only for a learner that is about to take the place anyway.
   private static boolean due(Situation s, Seat seat) {
+    if (s.isToBeReplaced(seat) && s.learners().stream().allMatch(each -> each.member() == null)) {
+      return true;
+    }
     if (!s.desired().failurePolicy().replaceAutomatically()) {
       return false;
     }
@@ -343,7 +361,10 @@ final class Membership {
 
   private static String whyAdd(Situation s) {
     return s.leaving()
-        .map(seat -> "takes the place of %s, whose volume is being deleted".formatted(seat.name()))
+        .map(seat ->
+            s.isToBeReplaced(seat)
+                ? "takes the place of %s, as %s asks".formatted(seat.name(), Requests.asker(s))
+                : "takes the place of %s, whose volume is being deleted".formatted(seat.name()))
         .orElseGet(() -> count(s));
   }
 

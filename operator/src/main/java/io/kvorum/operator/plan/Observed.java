@@ -11,7 +11,8 @@ import java.util.stream.Stream;
 /// Everything seen of a cluster in one look.
 ///
 /// `members` are those with a record, by serial; `membership` is the store's own linearizable list.
-/// While that is unknown, `lastVoters` is how many voters it had when it was last read.
+/// While that is unknown, `lastVoters` is how many voters it had when it was last read. `requests`
+/// are the StoreOperations that have not finished, the oldest first.
 public record Observed(
     Instant now,
     Latches latches,
@@ -21,7 +22,8 @@ public record Observed(
     int lastVoters,
     String clusterId,
     Leftovers leftovers,
-    Refused refused) {
+    Refused refused,
+    List<Request> requests) {
 
   /// The volumes without a record, this cluster's and those an earlier one left.
   public List<String> existingVolumes() {

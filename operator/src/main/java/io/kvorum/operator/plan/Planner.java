@@ -33,6 +33,7 @@ public final class Planner {
           Records::remember,
           Records::clearAway,
           Succession::takeUp,
+          Requests::answer,
           Repairs::hibernate,
           Repairs::inPlace);
 
@@ -41,6 +42,7 @@ public final class Planner {
           Bootstrap::form,
           Planner::listAndQuorum,
           Records::adopt,
+          Requests::moveLeader,
           Membership::removeSurplus,
           Membership::replaceFailed,
           Updates::renewBeforeGrowth,
@@ -56,15 +58,20 @@ public final class Planner {
   private Planner() {}
 
   public static Decision next(Desired desired, Observed observed) {
-    if (desired.paused()) {
-      return new Decision(new Step.Done("spec.paused is true"), List.of());
-    }
     var situation = new Situation(desired, observed);
-    Optional<Step> succession = Succession.begin(situation);
-    if (succession.isPresent()) {
-      return new Decision(succession.get(), List.of());
-    }
     var objections = new ArrayList<Decision.Objection>();
+    Optional<Step> instead =
+        desired.paused()
+            ? Optional.of(new Step.Done("spec.paused is true"))
+            : Succession.begin(situation);
+    if (instead.isPresent()) {
+      // Who asks is answered all the same.
+      Optional<Step> answer =
+          Requests.answer(situation)
+              .filter(save -> isPossible(situation, save, objections))
+              .findFirst();
+      return new Decision(answer.orElse(instead.get()), List.copyOf(objections));
+    }
     Step step =
         REPAIRS.stream()
             .flatMap(rule -> rule.apply(situation))

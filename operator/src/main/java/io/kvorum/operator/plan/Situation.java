@@ -92,12 +92,34 @@ final class Situation {
     return desired.replicas() > 0 ? desired.replicas() : (ownVoters().size() - 1) | 1;
   }
 
-  /// The voter that serves and has to leave, if there is one: another takes its place before it
-  /// goes.
+  /// The voter that has to leave, if there is one: another takes its place before it goes. One that
+  /// serves from a deleted volume comes before one that a request names.
   Optional<Seat> leaving() {
     return ownVoters().stream()
         .filter(seat -> seat.well() && seat.member() != null && Copies.isDoomed(seat.member()))
-        .findFirst();
+        .findFirst()
+        .or(() -> requested(Request.Type.REPLACE_MEMBER));
+  }
+
+  /// The request whose turn it is: the one that runs, else the oldest.
+  Optional<Request> request() {
+    List<Request> all = observed.requests();
+    return all.stream().filter(Request::runs).findFirst().or(() -> all.stream().findFirst());
+  }
+
+  /// The voter that the running request is about, if it is of this type.
+  Optional<Seat> requested(Request.Type type) {
+    return request()
+        .filter(request -> request.runs() && request.type() == type && desired.replicas() > 0)
+        .flatMap(request ->
+            ownVoters().stream()
+                .filter(seat -> seat.listed().id().equals(request.progress().memberId()))
+                .findFirst());
+  }
+
+  /// Whether the running request asks to replace this voter.
+  boolean isToBeReplaced(Seat seat) {
+    return requested(Request.Type.REPLACE_MEMBER).filter(seat::equals).isPresent();
   }
 
   /// How many members there shall be now.
@@ -244,6 +266,12 @@ final class Situation {
 
   @Nullable Member member(String name) {
     return observed.members().stream().filter(m -> m.name().equals(name)).findFirst().orElse(null);
+  }
+
+  /// Whether a request asks to replace the member, which may have left already.
+  boolean isAskedToLeave(String name) {
+    return observed.requests().stream()
+        .anyMatch(r -> r.type() == Request.Type.REPLACE_MEMBER && r.member().equals(name));
   }
 
   /// Whether the latest replacement was, or is, that of this member.

@@ -49,6 +49,7 @@ public record Stall(String reason, String why, Optional<Member> member) {
     return s.observed().members().stream()
         .filter(m -> !m.answers() && m.record().phase() != MemberRecord.Phase.GONE)
         .filter(m -> m.seed() || m.record().memberId() != null)
+        .filter(m -> !s.isAskedToLeave(m.name()))
         .flatMap(m ->
             whyNotReplaced(s, m).map(why -> new Stall("MemberDown", why, Optional.of(m))).stream())
         .findFirst();

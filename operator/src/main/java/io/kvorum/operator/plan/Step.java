@@ -107,6 +107,16 @@ public sealed interface Step {
 
   record UpdatePeerUrl(String member, String id, String peerUrl, String reason) implements Step {}
 
+  /// Written only over the progress it was decided on.
+  record SaveRequest(Request request, Request.Progress progress) implements Step {
+
+    @Override
+    public String reason() {
+      return "StoreOperation %s is %s: %s"
+          .formatted(request.name(), progress.phase().text(), progress.message());
+    }
+  }
+
   /// Nothing can be done now; look again soon.
   record Wait(String reason) implements Step {}
 

@@ -23,6 +23,7 @@ import io.kvorum.operator.plan.MemberRecord;
 import io.kvorum.operator.plan.Observed;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.Reading;
+import io.kvorum.operator.plan.Request;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.pods.ClusterObjects;
@@ -64,7 +65,8 @@ final class ActorTest {
               0,
               "c1",
               Observed.Leftovers.NONE,
-              Observed.Refused.NOTHING),
+              Observed.Refused.NOTHING,
+              List.of()),
           Map.of(),
           Map.of(),
           Map.of(
@@ -102,6 +104,21 @@ final class ActorTest {
 
   private static Status failure(int code, String message) {
     return new StatusBuilder().withStatus("Failure").withCode(code).withMessage(message).build();
+  }
+
+  @Test
+  void operationThatHasFinishedByNow_isNotStartedAgain() {
+    server
+        .expect()
+        .get()
+        .withPath("/apis/kvorum.io/v1alpha1/namespaces/default/storeoperations/op")
+        .andReturn(200, "{\"metadata\":{\"uid\":\"u\"},\"status\":{\"phase\":\"Failed\"}}")
+        .always();
+    var seen = new Request("op", "u", Request.Type.MOVE_LEADER, "", Request.Progress.NONE, null);
+    assertThat(
+            perform(new Step.SaveRequest(seen, seen.progress().to(Request.Phase.RUNNING, "", ""))))
+        .isEqualTo(new Outcome.NotMade("StoreOperation op has changed"));
+    assertThat(server.getRequestCount()).isEqualTo(1);
   }
 
   @Test

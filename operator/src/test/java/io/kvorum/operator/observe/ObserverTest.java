@@ -18,6 +18,7 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.crds.StoreMember;
+import io.kvorum.crds.StoreOperation;
 import io.kvorum.operator.plan.Health;
 import io.kvorum.operator.plan.Naming;
 import io.kvorum.operator.plan.Observed;
@@ -83,7 +84,13 @@ final class ObserverTest {
 
   private Observed look() {
     try (var stores = new Stores()) {
-      var observer = new Observer(client, new Caches(), stores, new Applied(), Clock.systemUTC());
+      var observer =
+          new Observer(
+              client,
+              new Caches(),
+              new MemberCalls(client, stores),
+              new Applied(),
+              Clock.systemUTC());
       return observer
           .observe(cluster("now"), Settings.of(cluster("now")), Encryption.NONE, Map.of())
           .observed();
@@ -183,6 +190,11 @@ final class ObserverTest {
     @Override
     public List<StoreMember> records(String namespace, String cluster) {
       return all(StoreMember.class);
+    }
+
+    @Override
+    public List<StoreOperation> operations(String namespace, String cluster) {
+      return List.of();
     }
 
     @Override

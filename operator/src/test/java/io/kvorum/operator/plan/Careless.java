@@ -101,7 +101,8 @@ final class Careless {
             o.lastVoters(),
             o.clusterId(),
             o.leftovers(),
-            refused));
+            refused,
+            o.requests()));
   }
 
   static Step ofPauses(Desired desired, Observed o) {
@@ -170,7 +171,8 @@ final class Careless {
             o.clusterId(),
             new Observed.Leftovers(
                 left.pods(), left.volumes(), left.highestSerial(), Observed.Earlier.NONE),
-            o.refused()));
+            o.refused(),
+            o.requests()));
   }
 
   static Step ofExitCodes(Desired desired, Observed o) {
@@ -255,7 +257,8 @@ final class Careless {
             o.lastVoters(),
             o.clusterId(),
             o.leftovers(),
-            o.refused()));
+            o.refused(),
+            o.requests()));
   }
 
   /// The budget of one or two members keeps them all.

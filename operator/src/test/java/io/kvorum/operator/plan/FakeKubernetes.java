@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -106,6 +107,10 @@ final class FakeKubernetes {
   final TreeMap<String, Pod> pods = new TreeMap<>();
   final TreeMap<String, Volume> volumes = new TreeMap<>();
   final TreeMap<String, Recorded> records = new TreeMap<>();
+
+  /// The StoreOperations by name, in the order of their creation; finished ones too.
+  final Map<String, Request> requests = new LinkedHashMap<>();
+
   final Map<Integer, Instant> deadNodes = new HashMap<>();
 
   /// Templates whose Pods no node takes, and those the API does not.

@@ -71,15 +71,58 @@ final class FaultyWorld {
   }
 
   void run() {
+    liveThroughFaults(() -> {});
+    drill();
+  }
+
+  /// The same faults, while StoreOperations are created and deleted at random moments. Each ends.
+  /// At last one of each type is asked of the cluster at rest, and must succeed.
+  void runWithOperations(RandomGenerator asking) {
+    liveThroughFaults(() -> askOrCancel(asking));
+    world.kubernetes.deadNodes.clear();
+    idle = Duration.ofSeconds(4);
+    status.expectNoTrouble();
+    String member = anyMember(asking);
+    requireSuccess(Request.Type.MOVE_LEADER, member);
+    assertThat(world.nameOf(String.valueOf(world.store.leader()))).isEqualTo(member);
+    member = anyMember(asking);
+    requireSuccess(Request.Type.REPLACE_MEMBER, member);
+    assertThat(world.kubernetes.records).doesNotContainKey(member);
+    requireRest();
+  }
+
+  private void askOrCancel(RandomGenerator asking) {
+    switch (asking.nextInt(60)) {
+      case 0, 1, 2 -> world.ask(Request.Type.REPLACE_MEMBER, anyMember(asking));
+      case 3 -> world.ask(Request.Type.MOVE_LEADER, anyMember(asking));
+      case 4 -> world.ask(Request.Type.MOVE_LEADER, "");
+      case 5 -> world.kubernetes.requests.values().removeIf(_ -> asking.nextBoolean());
+      default -> {}
+    }
+  }
+
+  private String anyMember(RandomGenerator asking) {
+    var names = List.copyOf(world.kubernetes.records.keySet());
+    return names.isEmpty() ? "demo-1" : names.get(asking.nextInt(names.size()));
+  }
+
+  private void requireSuccess(Request.Type type, String member) {
+    String name = world.ask(type, member);
+    settle(this::isDone);
+    assertThat(Objects.requireNonNull(world.kubernetes.requests.get(name)).progress())
+        .returns(Request.Phase.SUCCEEDED, Request.Progress::phase);
+  }
+
+  private void liveThroughFaults(Runnable beforeEachPass) {
     for (int pass = 0; pass < TURBULENT_PASSES; pass++) {
       if (random.nextDouble() < faultRate) {
         disturb();
       }
+      beforeEachPass.run();
       turbulentPass();
       world.tick(Duration.ofMillis(random.nextInt(100, random.nextInt(10) == 0 ? 60_000 : 3_000)));
     }
     calmDown();
-    drill();
   }
 
   private void calmDown() {
@@ -325,7 +368,8 @@ final class FaultyWorld {
             fresh.lastVoters(),
             fresh.clusterId(),
             o.leftovers(),
-            fresh.refused()),
+            fresh.refused(),
+            o.requests()),
         old.version());
   }
 
@@ -344,7 +388,8 @@ final class FaultyWorld {
         o.lastVoters(),
         o.clusterId(),
         o.leftovers(),
-        o.refused());
+        o.refused(),
+        o.requests());
   }
 
   /// False if the store refused the step, which is tried again after a while. What Kubernetes

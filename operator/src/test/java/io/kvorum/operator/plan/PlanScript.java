@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 /// person has to do.
 ///
 /// `desired`, `cluster` and `list` lines change the defaults, which are a formed cluster of three
-/// that nothing is done to; every other line is a member: its name, then words.
+/// that nothing is done to; an `operation` line is a StoreOperation; every other line is a member:
+/// its name, then words.
 final class PlanScript {
 
   private static final Instant NOW = Instant.EPOCH.plus(Duration.ofDays(1));
@@ -31,6 +32,7 @@ final class PlanScript {
   private final Map<String, String> cluster = new HashMap<>();
   private final List<Member> members = new ArrayList<>();
   private final List<Listed> listed = new ArrayList<>();
+  private final List<Request> requests = new ArrayList<>();
   private final Naming naming = new Naming("demo", "default");
   private String unknown = "";
   private String leader = "";
@@ -70,6 +72,7 @@ final class PlanScript {
         case "desired" -> desired.putAll(line);
         case "cluster" -> cluster.putAll(line);
         case "list" -> unknown = "the call timed out";
+        case "operation" -> requests.add(request(line));
         default -> member(line);
       }
     }
@@ -77,6 +80,24 @@ final class PlanScript {
         + Stall.of(desired(), observed())
             .map(stall -> "\nStalled %s — %s".formatted(stall.reason(), stall.why()))
             .orElse("");
+  }
+
+  /// `replace=MEMBER` or `move=MEMBER`; `running` or `waiting`, with its age.
+  private Request request(Map<String, String> line) {
+    boolean moves = line.containsKey("move");
+    String member = line.getOrDefault(moves ? "move" : "replace", "");
+    String age = line.getOrDefault("running", line.get("waiting"));
+    String doing = moves ? "the lead is handed to " : "a new member takes the place of ";
+    return new Request(
+        "op" + (requests.size() + 1),
+        "u",
+        moves ? Request.Type.MOVE_LEADER : Request.Type.REPLACE_MEMBER,
+        member,
+        line.containsKey("running")
+            ? new Request.Progress(
+                Request.Phase.RUNNING, "Running", doing + member, member, id(Map.of("", member)))
+            : Request.Progress.NONE,
+        age == null ? null : ago(age));
   }
 
   private static String id(Map<String, String> line) {
@@ -132,7 +153,8 @@ final class PlanScript {
         Integer.parseInt(cluster.getOrDefault("lastVoters", "" + voters)),
         "c1",
         leftovers(),
-        new Observed.Refused(cluster.getOrDefault("podRefused", "").replace('_', ' '), Map.of()));
+        new Observed.Refused(cluster.getOrDefault("podRefused", "").replace('_', ' '), Map.of()),
+        requests);
   }
 
   private Observed.Leftovers leftovers() {

@@ -39,6 +39,9 @@ final class PlannerGoldenTest {
     private static String change(World world, Golden.Case command) {
       switch (command.name()) {
         case "scale" -> world.scale(number(command, 0));
+        case "replace" -> world.ask(Request.Type.REPLACE_MEMBER, command.args().getFirst());
+        case "move-leader" -> world.ask(Request.Type.MOVE_LEADER, String.join("", command.args()));
+        case "cancel" -> world.kubernetes.requests.clear();
         case "kill" -> world.stop(pod(world, command), 137);
         case "delete-pod" -> deletePod(world, command.args().getFirst());
         case "delete-pod-and-volume" -> {

@@ -1,5 +1,6 @@
 package io.kvorum.operator.plan;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.kvorum.testkit.Seeds;
@@ -8,6 +9,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
+import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
@@ -24,6 +26,32 @@ final class PlannerWorldsTest {
   @Test
   void converges() {
     Seeds.forEach(SEEDS, random -> new FaultyWorld(random, PlannerWorldsTest::sound, o -> o).run());
+  }
+
+  @Test
+  void converges_whileOperationsAreAskedFor() {
+    Seeds.forEach(SEEDS, random -> runWithOperations(random, PlannerWorldsTest::sound));
+  }
+
+  private static void runWithOperations(
+      RandomGenerator random, BiFunction<Desired, Observed, Step> planner) {
+    var asking = new SplittableRandom(random.nextLong());
+    new FaultyWorld(random, planner, o -> o).runWithOperations(asking);
+  }
+
+  @Test
+  void replacementThatRemovesBeforeItAdds_isFound() {
+    assertThatThrownBy(
+            () -> { for (int seed = 1; seed <= SEEDS; seed++) { runWithOperations(new SplittableRandom(seed), PlannerWorldsTest::removesFirst); } })
+        .hasMessageContaining("a healthy member leaves only after another has joined");
+  }
+
+  private static Step removesFirst(Desired desired, Observed o) {
+    var s = new Situation(desired, o);
+    return s.requested(Request.Type.REPLACE_MEMBER)
+        .filter(seat -> seat.well() && s.mayLose(seat))
+        .<Step>map(seat -> new Step.RemoveMember(seat.name(), seat.listed().id(), "hasty"))
+        .orElseGet(() -> sound(desired, o));
   }
 
   /// Each of these once found a defect, beyond the seeds that always run.
@@ -180,7 +208,8 @@ final class PlannerWorldsTest {
             o.lastVoters(),
             o.clusterId(),
             o.leftovers(),
-            o.refused()));
+            o.refused(),
+            o.requests()));
   }
 
   private static Step noRecord(Desired desired, Observed o) {
@@ -240,6 +269,7 @@ final class PlannerWorldsTest {
         o.lastVoters(),
         o.clusterId(),
         o.leftovers(),
-        o.refused());
+        o.refused(),
+        o.requests());
   }
 }

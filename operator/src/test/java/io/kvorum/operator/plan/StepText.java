@@ -19,6 +19,7 @@ final class StepText {
       case Step.CreateRecord s ->
           "CreateRecord " + s.member() + (s.seed() ? " seed " : " ") + s.peerUrl();
       case Step.SaveRecord s -> "SaveRecord " + s.member() + " " + s.record().phase().text();
+      case Step.SaveRequest s -> "SaveRequest " + s.progress().reason();
       case Step.DeleteRecord s -> "DeleteRecord " + s.member();
       case Step.CreateVolume s -> "CreateVolume " + s.member();
       case Step.GrowVolume s -> "GrowVolume " + s.member() + " to " + s.bytes();

@@ -46,6 +46,10 @@ final class World {
   /// Who answered again at the last look, and since when they had been silent.
   private final Map<String, Instant> recovered = new HashMap<>();
 
+  /// The IDs of the members whose replacement was asked for and begun.
+  private final Set<String> givenUp = new HashSet<>();
+
+  private int requestsMade;
   private int lastVoters;
   private Instant lastLook = Instant.EPOCH;
   Desired desired;
@@ -155,6 +159,15 @@ final class World {
     kubernetes.startOver(orphan);
     lastVoters = 0;
     namesAnnounced.removeIf(name -> store.byUrl(url(name)).isEmpty());
+  }
+
+  /// Creates a StoreOperation, and returns its name.
+  String ask(Request.Type type, String member) {
+    requestsMade++;
+    String name = "op" + requestsMade;
+    kubernetes.requests.put(
+        name, new Request(name, name, type, member, Request.Progress.NONE, null));
+    return name;
   }
 
   // ---- what moves by itself
@@ -338,7 +351,14 @@ final class World {
         leftovers(),
         new Observed.Refused(
             kubernetes.refused.contains(desired.templates().http()) ? "invalid label" : "",
-            refusals.at(now.plus(skew))));
+            refusals.at(now.plus(skew))),
+        unfinishedRequests());
+  }
+
+  List<Request> unfinishedRequests() {
+    return kubernetes.requests.values().stream()
+        .filter(request -> !request.progress().phase().isFinal())
+        .toList();
   }
 
   /// Since when each voter was silent at every look, and its Pod was not put to sleep. A cluster
@@ -380,6 +400,12 @@ final class World {
         || volume == null
         || volume.terminating
         || store.byId(remove.id()).filter(e -> !e.learner()).isEmpty()) {
+      return;
+    }
+    if (givenUp.contains(remove.id())) {
+      assertThat(silentSince)
+          .as("a healthy member leaves only after another has joined: %s", remove)
+          .containsKey(remove.id());
       return;
     }
     Duration silent = Duration.between(silentSince.getOrDefault(remove.id(), now), now);
@@ -569,6 +595,7 @@ final class World {
       case Step.SaveLatches(Latches latches, var _) -> save(latches, latchesVersion);
       case Step.CreateRecord create -> create(create);
       case Step.SaveRecord save -> save(save);
+      case Step.SaveRequest save -> save(save);
       case Step.DeleteRecord(var name, var _) -> kubernetes.records.remove(name);
       case Step.CreateVolume create -> create(create);
       case Step.GrowVolume(var name, var bytes, var _) -> growVolume(name, bytes);
@@ -673,6 +700,23 @@ final class World {
         save.member(), new Recorded(old.serial(), old.seed(), old.createdAt(), save.record()));
   }
 
+  private void save(Step.SaveRequest save) {
+    Request there = kubernetes.requests.get(save.request().name());
+    Request.Progress next = save.progress();
+    if (there == null || !there.progress().equals(save.request().progress())) {
+      throw new FakeStore.Refused("409 Conflict");
+    }
+    assertThat(next.phase()).as("%s", save).isGreaterThanOrEqualTo(there.progress().phase());
+    kubernetes.requests.put(there.name(), there.at(next, now.plus(skew)));
+    assertThat(unfinishedRequests()).filteredOn(Request::runs).hasSizeLessThan(2);
+    if (there.type() == Request.Type.REPLACE_MEMBER) {
+      givenUp.add(next.memberId());
+      if (next.phase() == Request.Phase.SUCCEEDED) {
+        assertThat(store.byId(next.memberId())).as("the old member after %s", save).isEmpty();
+      }
+    }
+  }
+
   private void create(Step.CreateRecord create) {
     if (kubernetes.records.containsKey(create.member())) {
       return;
@@ -741,7 +785,7 @@ final class World {
     return volume == null || volume.identity == null ? "" : volume.identity;
   }
 
-  private String nameOf(String id) {
+  String nameOf(String id) {
     return kubernetes.volumes.entrySet().stream()
         .filter(named -> id.equals(named.getValue().identity))
         .map(Map.Entry::getKey)
@@ -806,6 +850,7 @@ final class World {
         && kubernetes.pods.values().stream().filter(p -> kubernetes.nodeAlive(p)).count()
             == replicas
         && kubernetes.latches.operation() == null
+        && unfinishedRequests().isEmpty()
         && kubernetes.clientService
         && volumesFollowThePolicy()
         && kubernetes.records.keySet().stream().noneMatch(this::losesItsVolume)

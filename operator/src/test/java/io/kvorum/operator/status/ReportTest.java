@@ -102,7 +102,8 @@ final class ReportTest {
             1,
             "c1",
             Observed.Leftovers.NONE,
-            Observed.Refused.NOTHING);
+            Observed.Refused.NOTHING,
+            List.of());
     var status =
         Report.of(
             SETTINGS,

@@ -1,0 +1,188 @@
+package io.kvorum.operator.plan;
+
+import io.kvorum.operator.plan.Request.Phase;
+import io.kvorum.operator.plan.Request.Progress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Admits, refuses and ends StoreOperations, one at a time.
+///
+/// A request that runs names a member by its ID, and so adds one wish to the spec: this member
+/// leads, or this member is gone. The planner works towards it by the rules that hold for every
+/// change, and the request ends when the wish is seen to be true. No list of steps is kept. So the
+/// operator may die at any point, and the request may be deleted at any point.
+final class Requests {
+
+  /// So long a request waits for a cluster that is not fit for it: an election or a restart is over
+  /// by then.
+  private static final Duration WAIT_LIMIT = Duration.ofSeconds(30);
+
+  /// By then a move of the leader has failed, with the wait before it.
+  private static final Duration MOVE_LIMIT = Duration.ofMinutes(1);
+
+  private Requests() {}
+
+  /// What has to be written into the status of requests.
+  static Stream<Step> answer(Situation s) {
+    return s.observed().requests().stream()
+        .flatMap(request -> {
+          Progress next = progress(s, request);
+          return next.equals(request.progress())
+              ? Stream.empty()
+              : Stream.of(new Step.SaveRequest(request, next));
+        });
+  }
+
+  private static Progress progress(Situation s, Request request) {
+    if (s.desired().replicas() == 0) {
+      return failed(request, "Hibernated", "the cluster does not run: its spec.replicas is 0");
+    }
+    if (s.desired().paused()) {
+      return request.runs()
+          ? request.progress().to(Phase.RUNNING, "Paused", "it goes on when spec.paused is false")
+          : failed(request, "Paused", "the cluster is paused; set its spec.paused to false first");
+    }
+    Request first = s.request().orElseThrow();
+    if (request.runs()) {
+      return switch (request.type()) {
+        case MOVE_LEADER -> followMove(s, request);
+        case REPLACE_MEMBER -> followReplacement(s, request);
+      };
+    }
+    return request.equals(first)
+        ? admit(s, request)
+        : request
+            .progress()
+            .to(
+                request.progress().phase(),
+                "Queued",
+                "StoreOperation %s comes first".formatted(first.name()));
+  }
+
+  private static Progress admit(Situation s, Request request) {
+    if (!s.latches().bootstrapped()) {
+      return unfit(s, request, "NotFormed", "the cluster is not formed yet");
+    }
+    if (!s.listKnown() || !s.quorumIsWell()) {
+      return unfit(s, request, "NoQuorum", "no quorum of the voters answers");
+    }
+    if (request.member().isEmpty()) {
+      return s.leader()
+          .flatMap(s::successorOf)
+          .map(seat -> running(request, seat.name(), seat.listed().id()))
+          .orElseGet(() -> failed(request, "NoOtherVoter", "no other voter can take the lead"));
+    }
+    return s.seats().stream()
+        .filter(seat -> seat.member() != null && seat.name().equals(request.member()))
+        .findFirst()
+        .map(seat -> admit(s, request, seat))
+        .orElseGet(() ->
+            failed(
+                request,
+                "NoSuchMember",
+                "the cluster has no member %s; its voters are %s"
+                    .formatted(request.member(), names(s.ownVoters()))));
+  }
+
+  private static Progress admit(Situation s, Request request, Seat seat) {
+    if (seat.listed().learner()) {
+      return failed(
+          request,
+          "Learner",
+          seat.name() + " is still a learner; only a voter can lead or be replaced");
+    }
+    List<Seat> unwell = s.voters().stream().filter(voter -> !voter.well()).toList();
+    String obstacle =
+        switch (request.type()) {
+          case MOVE_LEADER -> seat.well() ? "" : seat.name() + " is not healthy and cannot lead";
+          case REPLACE_MEMBER ->
+              !seat.well() || unwell.isEmpty()
+                  ? ""
+                  : "%s is healthy and %s is not; mend or replace that first"
+                      .formatted(seat.name(), unwell.getFirst().name());
+        };
+    return obstacle.isEmpty()
+        ? running(request, seat.name(), seat.listed().id())
+        : unfit(s, request, "MemberUnhealthy", obstacle);
+  }
+
+  private static Progress running(Request request, String member, String id) {
+    String message =
+        switch (request.type()) {
+          case MOVE_LEADER -> "the lead is handed to " + member;
+          case REPLACE_MEMBER -> "a new member takes the place of " + member;
+        };
+    return new Progress(Phase.RUNNING, "Running", message, member, id);
+  }
+
+  private static Progress followMove(Situation s, Request request) {
+    Progress now = request.progress();
+    if (s.leader().filter(seat -> seat.listed().id().equals(now.memberId())).isPresent()) {
+      return now.to(Phase.SUCCEEDED, "Succeeded", now.member() + " leads");
+    }
+    return isOlderThan(s, request, MOVE_LIMIT)
+        ? failed(
+            request,
+            "TimedOut",
+            "%s did not take the lead within %d seconds"
+                .formatted(now.member(), MOVE_LIMIT.toSeconds()))
+        : running(request, now.member(), now.memberId());
+  }
+
+  /// It ends when the old member is cleared away, for the fate of its volume depends on the
+  /// request.
+  private static Progress followReplacement(Situation s, Request request) {
+    Progress now = request.progress();
+    boolean done =
+        s.listKnown()
+            && s.seats().stream().noneMatch(seat -> seat.listed().id().equals(now.memberId()))
+            && s.observed().members().stream()
+                .noneMatch(member -> now.memberId().equals(member.record().memberId()))
+            && s.ownVoters().size() >= s.size();
+    return done
+        ? now.to(
+            Phase.SUCCEEDED,
+            "Succeeded",
+            "%s has left; the voters are %s".formatted(now.member(), names(s.ownVoters())))
+        : running(request, now.member(), now.memberId());
+  }
+
+  /// The step that moves the lead as the running request asks.
+  static Optional<Step> moveLeader(Situation s) {
+    return s.requested(Request.Type.MOVE_LEADER)
+        .filter(to -> to.well() && !s.leads(to))
+        .flatMap(to ->
+            s.leader()
+                .map(from ->
+                    new Step.MoveLeader(
+                        from.listed().id(), to.listed().id(), asker(s) + " asks for it")));
+  }
+
+  /// The request whose turn it is, as messages name it.
+  static String asker(Situation s) {
+    return "StoreOperation " + s.request().orElseThrow().name();
+  }
+
+  private static Progress unfit(Situation s, Request request, String reason, String message) {
+    return isOlderThan(s, request, WAIT_LIMIT)
+        ? failed(request, reason, message)
+        : request.progress().to(Phase.WAITING, reason, message);
+  }
+
+  /// The clock may have been set back.
+  private static boolean isOlderThan(Situation s, Request request, Duration age) {
+    return request.startedAt() != null
+        && Duration.between(request.startedAt(), s.observed().now()).abs().compareTo(age) > 0;
+  }
+
+  private static Progress failed(Request request, String reason, String message) {
+    return request.progress().to(Phase.FAILED, reason, message);
+  }
+
+  private static String names(List<Seat> seats) {
+    return seats.stream().map(Seat::name).sorted().collect(Collectors.joining(", "));
+  }
+}
