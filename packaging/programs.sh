@@ -34,6 +34,8 @@ operator_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFr
   -XX:MaxRAMPercentage=50 -XX:+UseCompressedOops)
 localkube_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Xmn32m -Xmx512m
   -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote)
+kubectl_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Xmn32m -XX:-UsePerfData
+  -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 -XX:-BytecodeVerificationRemote)
 
 # Sets arguments to those of the JVM for the program $2 of the folder $1: its main class, JVM flags.
 #

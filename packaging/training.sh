@@ -152,7 +152,7 @@ load() {
     --key-space-size 10000 --val-size 256 --endpoints "https://$net.$member:2379" --insecure-skip-tls-verify "$@")
 }
 
-# Makes the caches of the operator and of localkube in the folder $1, after `train`: they learn from an `up` with its sample.
+# Makes the caches of operator, localkube and kubectl plugin in the folder $1, after `train`: they learn from an `up` with its sample.
 # A program that the folder lacks is taken from the last build, and learns nothing.
 train_kubernetes() {
   local programs=$1 folder pid= name
@@ -162,15 +162,17 @@ train_kubernetes() {
   printf 'kvorum: preparing fast starts: the operator at work\n' >&2
   # A project of its own, by whose launcher localkube starts its Pods.
   ln -s "$root/manifests" "$folder"
-  printf '%s\n' "#!$BASH" "root=${folder@Q}" "$(declare -p programs dist JAVA_HOME {node,operator,localkube}_flags)" \
+  printf '%s\n' "#!$BASH" "root=${folder@Q}" "$(declare -p programs dist JAVA_HOME {node,operator,localkube,kubectl}_flags)" \
     "$(declare -f java_arguments run learner)" 'learner "$@"' >"$folder/kvorum"
   chmod +x "$folder/kvorum"
   setpriv --pdeathsig KILL "$folder/kvorum" localkube up --port 0 --state-dir "$folder/state" </dev/null >"$folder/log" 2>&1 9>&- &
   pid=$!
   await 300 formed_or_ended || :
+  [ ! -e "$programs/kubectl.classpath" ] \
+    || "$folder/kvorum" kubectl status --kubeconfig "$folder/state/kubeconfig" </dev/null >>"$folder/log" 2>&1 9>&- || :
   kill -TERM $pid 2>/dev/null || :
   wait $pid || :
-  for name in operator localkube; do
+  for name in operator localkube kubectl; do
     [ -e "$programs/$name.classpath" ] || continue
     {
       grep -qsx yes "$folder/state/server/ready" && (cd "$folder" && ./kvorum $name --create) >>"$folder/log" 2>&1 \
@@ -194,6 +196,7 @@ learner() {
   local from=$programs main=io.kvorum.$1.Main mode=(-XX:AOTMode=record -XX:AOTConfiguration="$root/$1.notes")
   [ "$2" != --create ] || mode=(-XX:AOTMode=create "${mode[1]}" -XX:AOTCache="$root/$1.aot")
   [ "$1" != node ] || main=io.kvorum.node.server.Main mode=()
+  [ "$1" != kubectl ] || main=io.kvorum.operator.kubectl.Main
   [ -e "$from/$1.classpath" ] || from=$dist/current mode=()
   run "$from" "$1" "$main" "${its_flags[@]}" "${mode[@]}" -- "${@:2}"
 }

@@ -12,11 +12,13 @@ import io.javaoperatorsdk.operator.Operator;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreOperationStatus;
+import io.kvorum.operator.metrics.OperatorMetrics;
 import io.kvorum.operator.observe.OperationText;
 import io.kvorum.operator.plan.Request;
 import io.kvorum.operator.store.Stores;
 import io.kvorum.testkit.Await;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -50,8 +52,11 @@ final class OperationsTest {
     var brief = create("brief", "clusterRef: {name: demo}, ttlSecondsAfterFinished: 1");
 
     try (var stores = new Stores()) {
+      Options options = Options.parse(List.of("--leader-elect=false"), Map.of());
+      var metrics = new OperatorMetrics(InstantSource.system());
+      var reconciler = new ClusterReconciler(client, stores, options, true, metrics);
       Operator operator =
-          Main.operator(client, stores, Options.parse(List.of("--leader-elect=false"), Map.of()));
+          Main.operator(client, reconciler, new Leadership(client, options), options, metrics);
       operator.start();
       try {
         Await.until("the brief one is deleted", BOUND, () -> brief.get() == null);

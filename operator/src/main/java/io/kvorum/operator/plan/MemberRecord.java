@@ -2,6 +2,7 @@ package io.kvorum.operator.plan;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// What the operator must remember of a member.
@@ -19,6 +20,14 @@ public record MemberRecord(
 
   public static MemberRecord announced(String peerUrl) {
     return new MemberRecord(Phase.JOINING, peerUrl, null, null, null, "");
+  }
+
+  /// Its entry in the store's list when that was last read; empty if it had none.
+  public Optional<Listed> entry(String name) {
+    boolean learner = phase == Phase.LEARNER;
+    return Optional.ofNullable(memberId)
+        .filter(_ -> learner || phase.votes())
+        .map(id -> new Listed(id, name, peerUrl, learner, new Health.Silent("it was not asked")));
   }
 
   /// A time in which a member was down at every look, and the looks followed each other closely.

@@ -10,6 +10,9 @@ import java.util.stream.Stream;
 /// one Service would answer in turns.
 final class Succession {
 
+  /// Why a volume without a record gets one.
+  static final String TAKEN_UP = "its volume is there";
+
   private Succession() {}
 
   /// Members that run without an owner are taken over. Volumes that were kept are taken up or left
@@ -84,6 +87,6 @@ final class Succession {
         s.naming().serial(name).orElseThrow(),
         true,
         s.naming().peerUrl(name, scheme),
-        "its volume is there");
+        TAKEN_UP);
   }
 }

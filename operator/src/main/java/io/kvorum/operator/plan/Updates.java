@@ -63,7 +63,7 @@ final class Updates {
         : Optional.empty();
   }
 
-  private static List<Seat> behind(Situation s) {
+  static List<Seat> behind(Situation s) {
     boolean haveFiles =
         s.ownVoters().stream()
             .noneMatch(seat ->

@@ -62,9 +62,13 @@ public record PodPolicy(
         .orElse("");
   }
 
+  /// An image without its tag and digest. A colon before a slash begins a registry's port.
+  public static String repository(String image) {
+    return image.replaceFirst("@.*", "").replaceFirst(":[^/]*$", "");
+  }
+
   private boolean allows(String image) {
-    // A colon before a slash begins a registry's port, not a tag.
-    String repository = image.replaceFirst("@.*", "").replaceFirst(":[^/]*$", "");
+    String repository = repository(image);
     return allowedImages.isEmpty()
         || allowedImages.stream()
             .anyMatch(allowed ->

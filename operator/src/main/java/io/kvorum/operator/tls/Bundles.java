@@ -100,9 +100,7 @@ public final class Bundles {
     Encryption run() {
       TlsPlaneSpec spec = settings.tls(plane);
       if (spec == null) {
-        return plane == Plane.PEER && pods.stream().anyMatch(PodTemplate::encryptsToPeers)
-            ? result("members encrypt already, and there is no way back to source None", "")
-            : Encryption.NONE;
+        return plane == Plane.PEER ? Encryption.bySpec(settings, pods) : Encryption.NONE;
       }
       try {
         Certificates stored = secrets.readOwn(plane.bundle(settings.naming()));

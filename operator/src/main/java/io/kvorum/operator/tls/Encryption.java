@@ -1,9 +1,13 @@
 package io.kvorum.operator.tls;
 
+import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.operator.pods.Plane;
+import io.kvorum.operator.pods.PodTemplate;
+import io.kvorum.operator.pods.Settings;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /// How the certificates of a cluster stand.
@@ -21,6 +25,15 @@ public record Encryption(
     Map<Plane, Instant> expiries) {
 
   public static final Encryption NONE = new Encryption("", "", true, "", Map.of());
+
+  /// What can be said of it without reading a Secret.
+  public static Encryption bySpec(Settings settings, List<Pod> pods) {
+    String fault =
+        "spec.tls.peer: members encrypt already, and there is no way back to source None";
+    return settings.tls(Plane.PEER) == null && pods.stream().anyMatch(PodTemplate::encryptsToPeers)
+        ? new Encryption(fault, "", false, "", Map.of())
+        : NONE;
+  }
 
   /// This plane and another, as one.
   Encryption and(Encryption other) {

@@ -42,7 +42,11 @@ final class PlannerWorldsTest {
   @Test
   void replacementThatRemovesBeforeItAdds_isFound() {
     assertThatThrownBy(
-            () -> { for (int seed = 1; seed <= SEEDS; seed++) { runWithOperations(new SplittableRandom(seed), PlannerWorldsTest::removesFirst); } })
+            () -> {
+              for (int seed = 1; seed <= SEEDS; seed++) {
+                runWithOperations(new SplittableRandom(seed), PlannerWorldsTest::removesFirst);
+              }
+            })
         .hasMessageContaining("a healthy member leaves only after another has joined");
   }
 

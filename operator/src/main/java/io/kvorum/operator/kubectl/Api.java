@@ -1,0 +1,213 @@
+package io.kvorum.operator.kubectl;
+
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.NamedContext;
+import io.fabric8.kubernetes.client.Config;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.jdkhttp.JdkHttpClientFactory;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreOperation;
+import io.kvorum.operator.observe.OperationText;
+import io.kvorum.operator.pods.Labels;
+import io.kvorum.operator.pods.Refusal;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ScopeType;
+
+/// The Kubernetes API that kubectl's flags and the kubeconfig lead to.
+final class Api implements AutoCloseable {
+
+  @Option(
+      names = {"-n", "--namespace"},
+      paramLabel = "NAME",
+      scope = ScopeType.INHERIT,
+      description = "The namespace. Default: that of the context.")
+  @Nullable String namespace;
+
+  @Option(
+      names = "--context",
+      paramLabel = "NAME",
+      scope = ScopeType.INHERIT,
+      description = "The context of the kubeconfig. Default: the current one.")
+  @Nullable String context;
+
+  @Option(
+      names = "--kubeconfig",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      description = "The kubeconfig. Default: $KUBECONFIG, or ~/.kube/config.")
+  @Nullable Path kubeconfig;
+
+  private @Nullable KubernetesClient client;
+
+  KubernetesClient client() {
+    if (client == null) {
+      Config config = config();
+      // Somebody waits for the answer, and can ask again.
+      config.setRequestRetryBackoffLimit(0);
+      config.setUserAgent("kubectl-kvorum/" + Main.version());
+      client =
+          new KubernetesClientBuilder()
+              .withConfig(config)
+              .withHttpClientFactory(new JdkHttpClientFactory())
+              .build();
+    }
+    return client;
+  }
+
+  private Config config() {
+    Config config = kubeconfig == null ? Config.autoConfigure(context) : read(kubeconfig);
+    NamedContext chosen = config.getCurrentContext();
+    // The library would go on with the current context, which may be another Kubernetes.
+    if (context != null && (chosen == null || !context.equals(chosen.getName()))) {
+      throw new Failure(
+          "the kubeconfig has no context %s; kubectl config get-contexts lists them"
+              .formatted(context));
+    }
+    if (chosen == null && System.getenv("KUBERNETES_SERVICE_HOST") == null) {
+      throw new Failure("no kubeconfig with a current context; set KUBECONFIG or use --kubeconfig");
+    }
+    return config;
+  }
+
+  private Config read(Path file) {
+    try {
+      return Config.fromKubeconfig(
+          context, Files.readString(file), file.toAbsolutePath().toString());
+    } catch (IOException e) {
+      throw new Failure("cannot read the kubeconfig " + file, e);
+    }
+  }
+
+  String namespace() {
+    return namespace != null
+        ? namespace
+        : Objects.requireNonNullElse(client().getNamespace(), "default");
+  }
+
+  /// The cluster of this name; without a name all clusters. There is at least one.
+  List<StoreCluster> clusters(@Nullable String name, boolean allNamespaces) {
+    var all = client().resources(StoreCluster.class);
+    StoreCluster named =
+        name == null || allNamespaces ? null : all.inNamespace(namespace()).withName(name).get();
+    if (named != null) {
+      return List.of(named);
+    }
+    List<StoreCluster> there =
+        (allNamespaces ? all.inAnyNamespace() : all.inNamespace(namespace())).list().getItems();
+    List<StoreCluster> found =
+        there.stream().filter(each -> name == null || name(each).equals(name)).toList();
+    if (found.isEmpty()) {
+      throw new Failure(
+          "there is no StoreCluster %sin %s%s"
+              .formatted(
+                  name == null ? "" : name + " ",
+                  allNamespaces ? "any namespace" : "namespace " + namespace(),
+                  there.isEmpty() ? "" : ", only " + names(there)));
+    }
+    return found;
+  }
+
+  /// The cluster of this name; without a name the only one of the namespace.
+  StoreCluster cluster(@Nullable String name) {
+    List<StoreCluster> found = clusters(name, false);
+    if (found.size() > 1) {
+      throw new Failure(
+          "namespace %s has several StoreClusters; name one of %s"
+              .formatted(namespace(), names(found)));
+    }
+    return found.getFirst();
+  }
+
+  /// The objects of a type that bear the cluster's label, by name.
+  <T extends HasMetadata> List<T> objects(Class<T> type, StoreCluster cluster) {
+    return client()
+        .resources(type)
+        .inNamespace(cluster.getMetadata().getNamespace())
+        .withLabel(Labels.CLUSTER, name(cluster))
+        .list()
+        .getItems()
+        .stream()
+        .sorted(Comparator.comparing(Api::name))
+        .toList();
+  }
+
+  List<StoreOperation> operations(StoreCluster cluster) {
+    return client()
+        .resources(StoreOperation.class)
+        .inNamespace(cluster.getMetadata().getNamespace())
+        .list()
+        .getItems()
+        .stream()
+        .filter(operation -> OperationText.cluster(operation).equals(name(cluster)))
+        .toList();
+  }
+
+  /// The operations, or none if the caller may not read them.
+  List<StoreOperation> visibleOperations(StoreCluster cluster) {
+    try {
+      return operations(cluster);
+    } catch (KubernetesClientException e) {
+      if (e.getCode() == HttpURLConnection.HTTP_FORBIDDEN) {
+        return List.of();
+      }
+      throw e;
+    }
+  }
+
+  static String name(HasMetadata object) {
+    return object.getMetadata().getName();
+  }
+
+  private static String names(List<StoreCluster> clusters) {
+    return clusters.stream().map(Api::name).distinct().collect(Collectors.joining(", "));
+  }
+
+  /// What went wrong, and what to do about it.
+  String explain(Exception failure) {
+    if (failure instanceof Failure) {
+      return String.valueOf(failure.getMessage());
+    }
+    Throwable root = failure;
+    while (root.getCause() != null) {
+      root = root.getCause();
+    }
+    String cause = Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName());
+    if (client == null) {
+      return "cannot use the kubeconfig: " + cause;
+    }
+    if (!(failure instanceof KubernetesClientException answer)) {
+      return failure.getClass().getSimpleName() + ": " + cause;
+    }
+    String server = "the Kubernetes API at " + client.getMasterUrl();
+    return switch (answer.getCode()) {
+      case -1, 0 -> "cannot reach %s: %s".formatted(server, cause);
+      case HttpURLConnection.HTTP_UNAUTHORIZED ->
+          server + " does not accept your credentials; log in again, and try kubectl get pods";
+      case HttpURLConnection.HTTP_NOT_FOUND ->
+          answer.getStatus() == null
+                  || answer.getStatus().getDetails() == null
+                  || answer.getStatus().getDetails().getName() == null
+              ? server + " lacks one of Kvorum's CRDs; install or upgrade the operator"
+              : Refusal.message(answer);
+      default -> Refusal.message(answer);
+    };
+  }
+
+  @Override
+  public void close() {
+    if (client != null) {
+      client.close();
+    }
+  }
+}

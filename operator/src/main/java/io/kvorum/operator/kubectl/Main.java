@@ -1,0 +1,111 @@
+package io.kvorum.operator.kubectl;
+
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ScopeType;
+
+/// The process of `kubectl kvorum`. It ends with 0, with 1 after a failure, and with 2 after a
+/// mistake in the command line. Every error is one line.
+@Command(
+    name = "kubectl kvorum",
+    description = "Look at Kvorum's store clusters, and ask the operator to act on them.",
+    synopsisSubcommandLabel = "COMMAND",
+    footer = {
+      "",
+      "Examples:",
+      "  kubectl kvorum status              Is everything well, and what comes next?",
+      "  kubectl kvorum plan -f demo.yaml   What would this edit do?",
+      "  kubectl kvorum replace demo-2      Get a new member in place of this one.",
+      "",
+      "kubectl kvorum COMMAND --help tells more."
+    })
+public final class Main {
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      scope = ScopeType.INHERIT,
+      description = "Show this help.")
+  boolean help;
+
+  @Option(names = "--version", versionHelp = true, description = "Show the version.")
+  boolean version;
+
+  private Main() {}
+
+  public static void main(String[] arguments) {
+    // The libraries log what they also throw.
+    System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
+    System.setProperty("slf4j.internal.verbosity", "ERROR");
+    System.exit(
+        run(
+            List.of(arguments),
+            new PrintWriter(System.out, true, StandardCharsets.UTF_8),
+            new PrintWriter(System.err, true, StandardCharsets.UTF_8)));
+  }
+
+  static int run(List<String> arguments, PrintWriter out, PrintWriter err) {
+    try (var api = new Api()) {
+      CommandLine line = commandLine(api, out).setOut(out).setErr(err);
+      if (!arguments.isEmpty() && arguments.getFirst().equals(Completion.COMMAND)) {
+        new Completion(line, api).complete(arguments.subList(1, arguments.size()), out);
+        return 0;
+      }
+      return line.execute(
+          arguments.isEmpty() ? new String[] {"--help"} : arguments.toArray(String[]::new));
+    } finally {
+      out.flush();
+    }
+  }
+
+  private static CommandLine commandLine(Api api, PrintWriter out) {
+    var line =
+        new CommandLine(new Main())
+            .addMixin("api", api)
+            .addSubcommand(new StatusCommand(api, out))
+            .addSubcommand(new MembersCommand(api, out))
+            .addSubcommand(new PlanCommand(api, out))
+            .addSubcommand(new OperationCommand.MoveLeader(api, out))
+            .addSubcommand(new OperationCommand.Replace(api, out))
+            .addSubcommand(new LogsCommand(api, out))
+            .addSubcommand(new ReportCommand(api, out))
+            .setCaseInsensitiveEnumValuesAllowed(true)
+            .setExpandAtFiles(false)
+            .setUsageHelpWidth(100)
+            .setUsageHelpLongOptionsMaxWidth(30)
+            .setParameterExceptionHandler((mistake, _) -> tell(mistake))
+            .setExecutionExceptionHandler((failure, command, _) -> {
+              command.getErr().println("error: " + api.explain(failure).replaceAll("\\s+", " "));
+              return 1;
+            });
+    line.getCommandSpec().version("kubectl kvorum " + version());
+    line.getSubcommands()
+        .values()
+        .forEach(each ->
+            each.getCommandSpec().usageMessage().abbreviateSynopsis(true).sortOptions(false));
+    line.getCommandSpec().usageMessage().abbreviateSynopsis(true);
+    return line;
+  }
+
+  private static int tell(ParameterException mistake) {
+    CommandSpec command = mistake.getCommandLine().getCommandSpec();
+    mistake
+        .getCommandLine()
+        .getErr()
+        .println(
+            "error: %s; see %s --help".formatted(mistake.getMessage(), command.qualifiedName()));
+    return 2;
+  }
+
+  static String version() {
+    return Objects.requireNonNullElse(
+        Main.class.getPackage().getImplementationVersion(), "unpackaged");
+  }
+}

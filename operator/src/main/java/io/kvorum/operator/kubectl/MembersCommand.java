@@ -1,0 +1,61 @@
+package io.kvorum.operator.kubectl;
+
+import static io.kvorum.operator.kubectl.StatusView.cell;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.kvorum.crds.MemberStatus;
+import io.kvorum.crds.StoreCluster;
+import java.io.PrintWriter;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/// `kubectl kvorum members`.
+@Command(name = "members", description = "List the members with their IDs, one on each line.")
+final class MembersCommand implements Runnable {
+
+  /// A member, and where it belongs.
+  record Item(String namespace, String cluster, @JsonUnwrapped MemberStatus member) {}
+
+  @Mixin private final Selection selection = new Selection();
+  @Mixin private final Output output = new Output();
+
+  private final Api api;
+  private final PrintWriter out;
+
+  MembersCommand(Api api, PrintWriter out) {
+    this.api = api;
+    this.out = out;
+  }
+
+  @Override
+  public void run() {
+    var items = new ArrayList<Item>();
+    for (StoreCluster cluster : selection.clusters(api)) {
+      for (MemberStatus member : StatusView.members(cluster.getStatus())) {
+        items.add(new Item(cluster.getMetadata().getNamespace(), Api.name(cluster), member));
+      }
+    }
+    var rows = new ArrayList<List<String>>();
+    rows.add(List.of("NAMESPACE", "MEMBER", "ID", "ROLE", "HEALTH", "NODE", "VERSION", "SIZE"));
+    items.forEach(item -> rows.add(row(item)));
+    rows.replaceAll(row -> row.subList(selection.allNamespaces ? 0 : 1, row.size()));
+    output.print(out, Map.of("items", items), Output.table(rows));
+  }
+
+  private static List<String> row(Item item) {
+    MemberStatus member = item.member();
+    return List.of(
+        item.namespace(),
+        cell(member.name()),
+        cell(member.memberID()),
+        cell(member.role()),
+        StatusView.health(member, Instant.now()),
+        cell(member.node()),
+        cell(member.version()),
+        cell(member.dbSize()));
+  }
+}

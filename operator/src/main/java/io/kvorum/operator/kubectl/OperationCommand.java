@@ -1,0 +1,210 @@
+package io.kvorum.operator.kubectl;
+
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.kvorum.crds.MemberStatus;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreOperation;
+import io.kvorum.crds.StoreOperationSpec;
+import io.kvorum.operator.observe.OperationText;
+import io.kvorum.operator.plan.Request;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
+
+/// A command that creates a StoreOperation and follows it. The operator does the work, and goes on
+/// when the command is interrupted.
+abstract class OperationCommand implements Callable<Integer> {
+
+  /// Long enough to look up the next day what happened.
+  private static final int TTL_SECONDS = 24 * 60 * 60;
+
+  @Mixin private final Output output = new Output();
+
+  @Option(
+      names = "--wait",
+      arity = "0..1",
+      paramLabel = "true|false",
+      fallbackValue = "true",
+      description = "Wait until the operation has finished. --wait=false returns at once.")
+  boolean waitForEnd = true;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "DURATION",
+      converter = Span.class,
+      description = "How long to wait, such as 90s or 1h. Default: 15m.")
+  Duration timeout = Duration.ofMinutes(15);
+
+  final Api api;
+  private final PrintWriter out;
+
+  OperationCommand(Api api, PrintWriter out) {
+    this.api = api;
+    this.out = out;
+  }
+
+  /// `kubectl kvorum move-leader`.
+  @Command(
+      name = "move-leader",
+      description = {"Make another voter the leader.", "It creates a StoreOperation."})
+  static final class MoveLeader extends OperationCommand {
+
+    @Parameters(
+        arity = "0..1",
+        paramLabel = "CLUSTER",
+        description = "Name of the StoreCluster. Default: the only one of the namespace.")
+    @Nullable String cluster;
+
+    @Option(
+        names = "--to",
+        paramLabel = "MEMBER",
+        description = "The voter that shall lead. Default: the newest other one that is healthy.")
+    @Nullable String to;
+
+    MoveLeader(Api api, PrintWriter out) {
+      super(api, out);
+    }
+
+    @Override
+    public Integer call() throws InterruptedException {
+      String name = cluster == null && to != null ? clusterOf(to) : cluster;
+      return ask(
+          "move-leader",
+          new StoreOperationSpec(
+              reference(api.cluster(name), to),
+              Request.Type.MOVE_LEADER.text(),
+              new StoreOperationSpec.MoveLeader(to),
+              null,
+              TTL_SECONDS));
+    }
+  }
+
+  /// `kubectl kvorum replace`.
+  @Command(
+      name = "replace",
+      description = {
+        "Replace a voter by a new member with a new volume.",
+        "It creates a StoreOperation. A healthy member leaves only after the new one votes. Its"
+            + " volume is then deleted, unless spec.storage.retention.onReplace is Retain."
+      })
+  static final class Replace extends OperationCommand {
+
+    @Parameters(paramLabel = "MEMBER", description = "Name of the member, such as demo-2.")
+    String member = "";
+
+    Replace(Api api, PrintWriter out) {
+      super(api, out);
+    }
+
+    @Override
+    public Integer call() throws InterruptedException {
+      return ask(
+          "replace",
+          new StoreOperationSpec(
+              reference(api.cluster(clusterOf(member)), member),
+              Request.Type.REPLACE_MEMBER.text(),
+              null,
+              new StoreOperationSpec.ReplaceMember(member),
+              TTL_SECONDS));
+    }
+  }
+
+  /// A duration as kubectl takes it.
+  static final class Span implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      try {
+        return Duration.parse("PT" + text);
+      } catch (DateTimeParseException _) {
+        throw new TypeConversionException("'%s' is no duration like 90s or 1h30m".formatted(text));
+      }
+    }
+  }
+
+  static String clusterOf(String member) {
+    if (!member.matches(".+-[0-9]+")) {
+      throw new Failure(member + " is not the name of a member; kubectl kvorum members lists them");
+    }
+    return member.substring(0, member.lastIndexOf('-'));
+  }
+
+  /// A mistyped member leaves no failed operation behind.
+  static StoreOperationSpec.ClusterRef reference(StoreCluster cluster, @Nullable String member) {
+    List<String> members =
+        StatusView.members(cluster.getStatus()).stream()
+            .map(MemberStatus::name)
+            .map(StatusView::cell)
+            .toList();
+    if (member != null && !members.contains(member)) {
+      throw new Failure(
+          "StoreCluster %s has no member %s%s"
+              .formatted(
+                  Api.name(cluster),
+                  member,
+                  members.isEmpty() ? "" : ", only " + String.join(", ", members)));
+    }
+    return new StoreOperationSpec.ClusterRef(Api.name(cluster));
+  }
+
+  int ask(String verb, StoreOperationSpec spec) throws InterruptedException {
+    var wanted = new StoreOperation();
+    wanted.setSpec(spec);
+    wanted.setMetadata(
+        new ObjectMetaBuilder()
+            .withGenerateName(OperationText.cluster(wanted) + "-" + verb + "-")
+            .withNamespace(api.namespace())
+            .build());
+    StoreOperation operation = api.client().resource(wanted).create();
+    say("storeoperation.kvorum.io/%s created".formatted(Api.name(operation)));
+    if (waitForEnd) {
+      operation = follow(operation);
+    }
+    output.print(out, operation, "");
+    Request.Progress end = OperationText.progress(operation);
+    if (end.phase() == Request.Phase.FAILED) {
+      throw new Failure(
+          "StoreOperation %s failed: %s".formatted(Api.name(operation), end.message()));
+    }
+    return 0;
+  }
+
+  private StoreOperation follow(StoreOperation created) throws InterruptedException {
+    Instant limit = Instant.now().plus(timeout);
+    Request.Progress shown = Request.Progress.NONE;
+    while (Instant.now().isBefore(limit)) {
+      StoreOperation operation = api.client().resource(created).get();
+      if (operation == null) {
+        throw new Failure("StoreOperation %s was deleted".formatted(Api.name(created)));
+      }
+      Request.Progress progress = OperationText.progress(operation);
+      if (!progress.equals(shown) && progress.phase() != Request.Phase.FAILED) {
+        say(progress.phase().text() + ": " + progress.message());
+        shown = progress;
+      }
+      if (progress.phase().isFinal()) {
+        return operation;
+      }
+      Pause.betweenLooks();
+    }
+    throw new Failure(
+        ("StoreOperation %s has not finished, and goes on; kubectl kvorum status tells what it"
+                + " waits for, and kubectl delete kvo %1$s cancels it")
+            .formatted(Api.name(created)));
+  }
+
+  private void say(String line) {
+    if (output.format == null) {
+      out.println(line);
+    }
+  }
+}

@@ -1,0 +1,108 @@
+package io.kvorum.operator.kubectl;
+
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.plan.Forecast;
+import io.kvorum.operator.plan.Observed;
+import io.kvorum.operator.plan.Reading;
+import io.kvorum.operator.plan.VolumeState;
+import io.kvorum.operator.pods.Plane;
+import io.kvorum.operator.pods.Settings;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// `kubectl kvorum plan`.
+@Command(
+    name = "plan",
+    description = {
+      "Show what the operator would do after kubectl apply -f FILE.",
+      "Nothing is changed. The plan assumes that every step succeeds. The exit code is 1 if"
+          + " Kubernetes or the operator would refuse the edit."
+    })
+final class PlanCommand implements Callable<Integer> {
+
+  @Option(
+      names = {"-f", "--filename"},
+      required = true,
+      paramLabel = "FILE",
+      description = "The edited StoreCluster; - is standard input. Other objects are ignored.")
+  String file = "";
+
+  @Mixin private final Output output = new Output();
+
+  private final Api api;
+  private final PrintWriter out;
+
+  PlanCommand(Api api, PrintWriter out) {
+    this.api = api;
+    this.out = out;
+  }
+
+  @Override
+  public Integer call() {
+    List<PlanView> plans = Manifest.read(file).stream().map(this::plan).toList();
+    output.print(
+        out,
+        Map.of("items", plans),
+        plans.stream().map(PlanView::text).collect(Collectors.joining("\n")));
+    return plans.stream().anyMatch(plan -> plan.outcome().equals("Refused")) ? 1 : 0;
+  }
+
+  private PlanView plan(Manifest manifest) {
+    String namespace = manifest.namespace().orElseGet(api::namespace);
+    if (api.namespace != null && !api.namespace.equals(namespace)) {
+      throw new Failure(
+          "%s names the namespace %s, and -n names %s".formatted(file, namespace, api.namespace));
+    }
+    StoreCluster live =
+        api.client()
+            .resources(StoreCluster.class)
+            .inNamespace(namespace)
+            .withName(manifest.name())
+            .get();
+    if (live != null && live.isMarkedForDeletion()) {
+      throw new Failure("StoreCluster %s is being deleted".formatted(manifest.name()));
+    }
+    StoreCluster edited = manifest.dryRun(api.client(), namespace, live);
+    var snapshot = new Snapshot(api, Objects.requireNonNullElse(live, edited));
+    Settings settings = snapshot.settings(edited);
+    Observed observed = snapshot.observe(edited);
+    var notes = new ArrayList<>(snapshot.notes());
+    if (live != null) {
+      notes.addAll(notes(live.getStatus(), snapshot.settings(live), settings, observed));
+    }
+    return PlanView.of(live, edited, observed, Forecast.of(settings.desired(), observed), notes);
+  }
+
+  /// Where the operator may do more or less than the plan says.
+  private static List<String> notes(
+      @Nullable StoreClusterStatus status, Settings stored, Settings edited, Observed observed) {
+    var notes = new ArrayList<String>();
+    if (Stream.of(Plane.values()).anyMatch(p -> !Objects.equals(stored.tls(p), edited.tls(p)))) {
+      notes.add("The certificates change first. The plan reads no Secret, and leaves that out.");
+    }
+    if (observed.members().stream()
+        .anyMatch(member ->
+            member.volume() instanceof Reading.Known<VolumeState>(VolumeState.Present claim)
+                && claim.bytes() > edited.desired().volumeBytes())) {
+      notes.add("Volumes do not shrink: they stay larger than spec.storage.size.");
+    }
+    if (status != null
+        && Objects.requireNonNullElse(status.votingMembers(), 0) > observed.members().size()) {
+      notes.add("The store has voters that somebody else added. The plan leaves them out.");
+    }
+    StatusView.holds(status, "Stalled", "True")
+        .ifPresent(stalled -> notes.add("The cluster is stalled now: " + stalled.getMessage()));
+    return notes;
+  }
+}

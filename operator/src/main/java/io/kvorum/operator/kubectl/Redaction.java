@@ -1,0 +1,102 @@
+package io.kvorum.operator.kubectl;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// Takes what looks like a secret out of objects, and then the same values out of logs.
+final class Redaction {
+
+  static final String HIDDEN = "REDACTED";
+
+  /// The name of a variable, flag or annotation whose value is a secret, and not where one lies.
+  private static final Pattern SECRET_NAME =
+      Pattern.compile(
+          "(?i)(?!.*(file|path|dir|cluster.token)$).*(pass|pwd|secret|token|key|credential|auth|private|dsn).*");
+
+  private static final Pattern ASSIGNMENT =
+      Pattern.compile("(?<name>[\\w.-]+)=(?<value>\"[^\"]*\"|'[^']*'|[^\\s\"']+)");
+  private static final Pattern URL_PASSWORD = Pattern.compile("://[^/\\s:@]*:(?<value>[^/\\s@]+)@");
+
+  /// These hold a second copy of a spec as text, or are only noise.
+  private static final List<String> LEFT_OUT =
+      List.of(Manifest.LAST_APPLIED, "acceptedPod", "managedFields");
+
+  /// A shorter value, such as `true`, is not searched for elsewhere.
+  private static final int SHORTEST_SECRET = 6;
+
+  private final Set<String> secrets = new HashSet<>();
+
+  /// Hides the secrets in the tree, and remembers them.
+  void hide(JsonNode tree) {
+    if (tree instanceof ObjectNode object) {
+      object.remove(LEFT_OUT);
+      if (object.path("value").isTextual() && isSecret(object.path("name").asText())) {
+        object.put("value", hidden(object.path("value").asText()));
+      }
+      if (object.get("annotations") instanceof ObjectNode annotations) {
+        annotations.properties().stream()
+            .filter(each -> isSecret(each.getKey()))
+            .forEach(each -> each.setValue(TextNode.valueOf(hidden(each.getValue().asText()))));
+      }
+      object.properties().forEach(field -> field.setValue(withoutSecrets(field.getValue())));
+    } else if (tree instanceof ArrayNode list) {
+      for (int at = 0; at < list.size(); at++) {
+        String before = list.path(at - 1).asText();
+        boolean isValueOfFlag = before.matches("-[\\w.-]+") && isSecret(before);
+        list.set(
+            at,
+            isValueOfFlag && !list.get(at).asText().startsWith("-")
+                ? TextNode.valueOf(hidden(list.get(at).asText()))
+                : withoutSecrets(list.get(at)));
+      }
+    }
+  }
+
+  private JsonNode withoutSecrets(JsonNode value) {
+    hide(value);
+    return value.isTextual() ? TextNode.valueOf(withoutSecrets(value.asText())) : value;
+  }
+
+  private String withoutSecrets(String text) {
+    String rest =
+        ASSIGNMENT
+            .matcher(text)
+            .replaceAll(found ->
+                Matcher.quoteReplacement(
+                    isSecret(found.group("name")) && !found.group("value").matches("true|false")
+                        ? found.group("name") + "=" + hidden(found.group("value"))
+                        : found.group()));
+    return URL_PASSWORD
+        .matcher(rest)
+        .replaceAll(found -> "://" + hidden(found.group("value")) + "@");
+  }
+
+  /// The text without the secrets that any object had, and without those that show as such.
+  String scrub(String text) {
+    String rest = withoutSecrets(text);
+    for (String secret :
+        secrets.stream().sorted(Comparator.comparingInt(String::length).reversed()).toList()) {
+      rest = rest.replace(secret, HIDDEN);
+    }
+    return rest;
+  }
+
+  private static boolean isSecret(String name) {
+    return SECRET_NAME.matcher(name).matches();
+  }
+
+  private String hidden(String secret) {
+    if (secret.length() >= SHORTEST_SECRET) {
+      secrets.add(secret);
+    }
+    return HIDDEN;
+  }
+}

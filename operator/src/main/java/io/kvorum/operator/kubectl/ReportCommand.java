@@ -1,0 +1,198 @@
+package io.kvorum.operator.kubectl;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.ContainerStatus;
+import io.fabric8.kubernetes.api.model.Event;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.TailPrettyLoggable;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreMember;
+import io.kvorum.operator.observe.OperationText;
+import io.kvorum.operator.plan.Naming;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// `kubectl kvorum report`.
+@Command(
+    name = "report",
+    description = {
+      "Write a ZIP file for a bug report.",
+      "It has the cluster's objects, events and logs, and the operator's logs. Secrets are not read."
+          + " Variables and flags that look like secrets are redacted."
+    })
+final class ReportCommand implements Runnable {
+
+  /// Of each container, so that a report stays small enough to attach.
+  private static final int MOST_LINES = 10_000;
+
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "CLUSTER",
+      description = "Name of the StoreCluster. Default: the only one of the namespace.")
+  @Nullable String name;
+
+  @Option(
+      names = {"-f", "--file"},
+      paramLabel = "FILE",
+      description = "The new file. Default: kvorum-CLUSTER-TIME.zip.")
+  @Nullable Path file;
+
+  private final Api api;
+  private final PrintWriter out;
+  private final Redaction redaction = new Redaction();
+  private final Map<String, String> files = new TreeMap<>();
+  private final List<String> missing = new ArrayList<>();
+
+  ReportCommand(Api api, PrintWriter out) {
+    this.api = api;
+    this.out = out;
+  }
+
+  @Override
+  public void run() {
+    StoreCluster cluster = api.cluster(name);
+    Instant now = Instant.now();
+    collect(cluster, now);
+    String time = DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").format(now.atZone(ZoneOffset.UTC));
+    Path zip = file != null ? file : Path.of("kvorum-%s-%s.zip".formatted(Api.name(cluster), time));
+    write(zip);
+    out.printf("%s has %d files. Look through them before you share it.%n", zip, files.size());
+    if (!missing.isEmpty()) {
+      out.println("Some could not be read; missing.txt in it says which, and why.");
+    }
+  }
+
+  private void collect(StoreCluster cluster, Instant now) {
+    addObjects("storecluster", () -> List.of(cluster));
+    var operations = addObjects("storeoperations", () -> api.operations(cluster));
+    files.put("status.txt", StatusView.of(cluster, OperationText.requests(operations)).text(now));
+    for (Class<? extends HasMetadata> type :
+        List.of(
+            StoreMember.class,
+            PersistentVolumeClaim.class,
+            Service.class,
+            ConfigMap.class,
+            PodDisruptionBudget.class)) {
+      addObjects(HasMetadata.getPlural(type), () -> api.objects(type, cluster));
+    }
+    addObjects("events", () -> events(cluster));
+    addObjects("pods", () -> api.objects(Pod.class, cluster)).forEach(pod -> addLogs("logs", pod));
+    addObjects("operator/pods", this::operators).forEach(pod -> addLogs("operator/logs", pod));
+    add(
+        "versions.txt",
+        () ->
+            "kubectl kvorum %s\nKubernetes %s\n"
+                .formatted(Main.version(), api.client().getKubernetesVersion().getGitVersion()));
+    if (!missing.isEmpty()) {
+      files.put("missing.txt", String.join("\n", missing) + "\n");
+    }
+  }
+
+  /// Those of the cluster, and of Pods and claims of its members, also of members that have left.
+  private List<Event> events(StoreCluster cluster) {
+    var naming = new Naming(Api.name(cluster), api.namespace());
+    return api.client().v1().events().inNamespace(naming.namespace()).list().getItems().stream()
+        .filter(event -> {
+          String about = String.valueOf(event.getInvolvedObject().getName());
+          return about.equals(naming.cluster()) || naming.serial(about).isPresent();
+        })
+        .toList();
+  }
+
+  private List<Pod> operators() {
+    return api.client()
+        .pods()
+        .inAnyNamespace()
+        .withLabelSelector(StatusView.OPERATOR_LABELS)
+        .list()
+        .getItems();
+  }
+
+  private <T extends HasMetadata> List<T> addObjects(String what, Supplier<List<T>> reading) {
+    var found = new ArrayList<T>();
+    add(
+        what + ".yaml",
+        () -> {
+          found.addAll(reading.get());
+          var text = new StringBuilder();
+          var format = api.client().getKubernetesSerialization();
+          for (T object : found) {
+            JsonNode tree = format.convertValue(object, JsonNode.class);
+            redaction.hide(tree);
+            text.append(format.asYaml(tree));
+          }
+          return text.toString();
+        });
+    return found;
+  }
+
+  private void addLogs(String folder, Pod pod) {
+    var containers = new ArrayList<>(pod.getStatus().getInitContainerStatuses());
+    containers.addAll(pod.getStatus().getContainerStatuses());
+    for (ContainerStatus status : containers) {
+      var container =
+          api.client()
+              .pods()
+              .inNamespace(pod.getMetadata().getNamespace())
+              .withName(Api.name(pod))
+              .inContainer(status.getName());
+      String path = "%s/%s/%s".formatted(folder, Api.name(pod), status.getName());
+      add(path + ".log", () -> tail(container));
+      if (status.getRestartCount() > 0) {
+        add(path + ".previous.log", () -> tail(container.terminated()));
+      }
+    }
+  }
+
+  private static String tail(TailPrettyLoggable log) {
+    return log.tailingLines(MOST_LINES).withReadyWaitTimeout(0).getLog();
+  }
+
+  /// What cannot be read ends no report: it is wanted when things are broken.
+  private void add(String path, Supplier<String> reading) {
+    try {
+      files.put(path, reading.get());
+    } catch (KubernetesClientException e) {
+      missing.add(path + ": " + api.explain(e));
+    }
+  }
+
+  private void write(Path zip) {
+    try (var archive =
+        new ZipOutputStream(Files.newOutputStream(zip, StandardOpenOption.CREATE_NEW))) {
+      for (var each : files.entrySet()) {
+        archive.putNextEntry(new ZipEntry(each.getKey()));
+        archive.write(redaction.scrub(each.getValue()).getBytes(StandardCharsets.UTF_8));
+      }
+    } catch (FileAlreadyExistsException e) {
+      throw new Failure(zip + " exists already; name a new file with --file", e);
+    } catch (IOException e) {
+      throw new Failure("cannot write %s: %s".formatted(zip, e), e);
+    }
+  }
+}

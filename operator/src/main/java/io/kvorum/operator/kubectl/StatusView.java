@@ -1,0 +1,215 @@
+package io.kvorum.operator.kubectl;
+
+import io.fabric8.kubernetes.api.model.Condition;
+import io.kvorum.crds.MemberStatus;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.plan.Request;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// What `status` says of a cluster. The facts are the operator's; this adds what to do about them.
+///
+/// @param details why the verdict is what it is, and what else is worth knowing
+public record StatusView(
+    String namespace,
+    String name,
+    String verdict,
+    String summary,
+    String next,
+    List<String> details,
+    List<MemberStatus> members) {
+
+  /// The labels of the operator's Pods.
+  static final String OPERATOR_LABELS =
+      "app.kubernetes.io/name=kvorum,app.kubernetes.io/component=operator";
+
+  public static StatusView of(StoreCluster cluster, List<Request> operations) {
+    StoreClusterStatus status =
+        Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
+    return new StatusView(
+        cluster.getMetadata().getNamespace(),
+        Api.name(cluster),
+        Objects.requireNonNullElse(status.verdict(), "Unknown"),
+        summary(status),
+        next(cluster, status),
+        details(status, operations),
+        members(status));
+  }
+
+  static List<MemberStatus> members(@Nullable StoreClusterStatus status) {
+    return status == null || status.members() == null ? List.of() : status.members();
+  }
+
+  private static String summary(StoreClusterStatus status) {
+    return switch (status.verdict()) {
+      case null -> "the operator has not reported on it";
+      case "Hibernated" -> "no member runs, and the volumes are kept";
+      case "Unknown" -> "the operator cannot tell whether it serves";
+      case "Down" -> "no quorum" + whoIsDown(status);
+      default ->
+          status.mayFail() == null
+              ? "it does not serve yet"
+              : "%d of %d voters serve, and %s may fail"
+                  .formatted(
+                      status.readyReplicas(),
+                      status.votingMembers(),
+                      status.mayFail() == 0 ? "none" : status.mayFail());
+    };
+  }
+
+  private static String whoIsDown(StoreClusterStatus status) {
+    String names = down(status).map(MemberStatus::name).collect(Collectors.joining(", "));
+    return names.isEmpty() ? "" : ", and no answer from " + names;
+  }
+
+  /// The voters that do not answer: only one that answers has a version.
+  private static Stream<MemberStatus> down(StoreClusterStatus status) {
+    return members(status).stream().filter(m -> "Voter".equals(m.role()) && m.version() == null);
+  }
+
+  private static String next(StoreCluster cluster, StoreClusterStatus status) {
+    if (status.verdict() == null
+        || !Objects.equals(status.observedGeneration(), cluster.getMetadata().getGeneration())) {
+      return "the operator has not seen the latest spec; if that lasts, check that it runs: "
+          + "kubectl get pods -A -l "
+          + OPERATOR_LABELS;
+    }
+    if (Boolean.TRUE.equals(cluster.getSpec().paused())) {
+      return "set spec.paused to false; until then the operator repairs nothing";
+    }
+    String stall = holds(status, "Stalled", "True").map(Condition::getReason).orElse("");
+    Optional<String> replace =
+        down(status)
+            .findFirst()
+            .map(m -> "kubectl kvorum replace %s%s".formatted(m.name(), inNamespace(cluster)));
+    return switch (status.verdict()) {
+      case "Healthy" -> "nothing to do";
+      case "Working" -> "wait; the operator goes on by itself";
+      case "Hibernated" ->
+          "to wake it, kubectl scale kvc/%s --replicas=%d%s"
+              .formatted(
+                  Api.name(cluster), Math.max(1, members(status).size()), inNamespace(cluster));
+      case "Down" ->
+          stall.equals("DataLost")
+              ? "restore a backup, and delete no volume that is left"
+              : "bring back their Pods or nodes, and delete no volume";
+      case "Degraded" ->
+          "wait for the operator to repair it" + replace.map(", or run "::concat).orElse("");
+      default ->
+          "mend what the next line names"
+              + replace.filter(_ -> isManual(cluster, stall)).map(", or run "::concat).orElse("");
+    };
+  }
+
+  /// Whether a member is down that the operator may not replace by itself.
+  private static boolean isManual(StoreCluster cluster, String stall) {
+    var policy = cluster.getSpec().failurePolicy();
+    return List.of("MemberDown", "Unschedulable", "CannotStart").contains(stall)
+        && policy != null
+        && ("Manual".equals(policy.mode()) || "Wait".equals(policy.nodeLost()));
+  }
+
+  private static String inNamespace(StoreCluster cluster) {
+    return " -n " + cluster.getMetadata().getNamespace();
+  }
+
+  private static List<String> details(StoreClusterStatus status, List<Request> operations) {
+    Optional<Condition> trouble =
+        holds(status, "Stalled", "True").or(() -> holds(status, "Degraded", "True"));
+    Optional<Condition> work =
+        holds(status, "Progressing", "True").filter(_ -> status.operation() != null);
+    Stream<Optional<Condition>> conditions =
+        Stream.of(
+            trouble.or(() -> holds(status, "Ready", "False").filter(_ -> work.isEmpty())),
+            work,
+            holds(status, "OperatorReachesMembers", "False"),
+            holds(status, "SpecAccepted", "False"),
+            holds(status, "CertificatesReady", "False"),
+            holds(status, "AlarmsClear", "False"),
+            holds(status, "SurvivesZoneLoss", "False"));
+    return Stream.concat(
+            conditions
+                .flatMap(Optional::stream)
+                .map(each -> each.getReason() + ": " + each.getMessage())
+                .distinct(),
+            operations.stream().map(StatusView::line))
+        .toList();
+  }
+
+  private static String line(Request operation) {
+    Request.Progress progress = operation.progress();
+    return "StoreOperation %s is %s%s"
+        .formatted(
+            operation.name(),
+            progress.phase().text(),
+            progress.message().isEmpty() ? "" : ": " + progress.message());
+  }
+
+  /// The condition, if it has this status.
+  static Optional<Condition> holds(@Nullable StoreClusterStatus status, String type, String value) {
+    return Stream.ofNullable(status == null ? null : status.conditions())
+        .flatMap(List::stream)
+        .filter(each -> type.equals(each.getType()) && value.equals(each.getStatus()))
+        .findFirst();
+  }
+
+  /// The first line has the verdict and the next step.
+  public String text(Instant now) {
+    var text =
+        new StringBuilder(
+            "%s/%s is %s: %s. Next: %s\n".formatted(namespace, name, verdict, summary, next));
+    details.forEach(line -> text.append(line).append('\n'));
+    if (!members.isEmpty()) {
+      var rows = new ArrayList<List<String>>();
+      rows.add(List.of("MEMBER", "ROLE", "HEALTH", "NODE", "VERSION", "SIZE", "MESSAGE"));
+      for (MemberStatus member : members) {
+        rows.add(
+            List.of(
+                cell(member.name()),
+                cell(member.role()),
+                health(member, now),
+                cell(member.node()),
+                cell(member.version()),
+                cell(member.dbSize()),
+                Objects.requireNonNullElse(member.message(), "")));
+      }
+      text.append('\n').append(Output.table(rows));
+    }
+    return text.toString();
+  }
+
+  static String health(MemberStatus member, Instant now) {
+    if (Boolean.TRUE.equals(member.healthy())) {
+      return "healthy";
+    }
+    if (member.version() != null) {
+      return "no leader";
+    }
+    return member.downSince() == null
+        ? "no answer"
+        : "down for " + age(Duration.between(Instant.parse(member.downSince()), now));
+  }
+
+  /// In one unit, as kubectl shows ages.
+  static String age(Duration time) {
+    if (time.toMinutes() < 2) {
+      return Math.max(0, time.toSeconds()) + "s";
+    }
+    if (time.toHours() < 2) {
+      return time.toMinutes() + "m";
+    }
+    return time.toDays() < 2 ? time.toHours() + "h" : time.toDays() + "d";
+  }
+
+  static String cell(@Nullable String value) {
+    return Objects.requireNonNullElse(value, "-");
+  }
+}

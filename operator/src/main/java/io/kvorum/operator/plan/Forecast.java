@@ -1,0 +1,134 @@
+package io.kvorum.operator.plan;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.stream.Stream;
+
+/// What the operator would do from one look on, if every step succeeded and nothing new failed. The
+/// planner itself decides each step, against a [Rehearsal].
+///
+/// @param why what the planner waits for or refuses; with `DONE` why nothing is left to do
+public record Forecast(List<Entry> entries, End end, String why) {
+
+  /// How far the clock moves while the planner waits. An outage counts only with frequent looks.
+  private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(30);
+
+  /// A wait that is longer counts as one for ever.
+  private static final Duration LONGEST_WAIT = Duration.ofHours(24);
+
+  private static final Duration WEEK = Duration.ofDays(7);
+
+  /// Many times what the longest change of nine members and the longest wait take.
+  private static final int MOST_PASSES = 50_000;
+
+  /// One step, and the cluster right after it.
+  ///
+  /// @param leader the name of the leader; empty if there is none
+  /// @param mayFail how many more voters may fail: below 0 the store does not serve, and it is
+  ///   empty before the cluster is formed
+  /// @param at the earliest time of the step, by the waits before it
+  public record Entry(Step step, String leader, OptionalInt mayFail, Instant at) {}
+
+  /// How the forecast ends.
+  public enum End {
+    DONE,
+    /// The planner waits for something that none of its steps brings about.
+    WAITS,
+    /// The wanted Pod would fail, so the members keep theirs.
+    REFUSED,
+    /// What follows depends on data that only members can read.
+    UNKNOWN
+  }
+
+  public static Forecast of(Desired desired, Observed observed) {
+    var cluster = new Rehearsal(desired, observed);
+    var entries = new ArrayList<Entry>();
+    for (int pass = 0; pass < MOST_PASSES; pass++) {
+      Step step = Planner.next(desired, cluster.observe()).step();
+      if (takesOverData(step)) {
+        return new Forecast(entries, End.UNKNOWN, step.reason());
+      }
+      if (step instanceof Step.Done) {
+        Optional<Instant> opens = nextWindow(desired, cluster.observe());
+        if (opens.isEmpty()) {
+          return done(entries, desired, cluster.observe(), step);
+        }
+        cluster.moveClockTo(opens.get());
+        entries.add(cluster.entry(new Step.Wait("a maintenance window opens at " + opens.get())));
+      } else if (!(step instanceof Step.Wait)) {
+        cluster.perform(step);
+        entries.add(cluster.entry(step));
+      } else if (!cluster.completeStartsAndEnds() && !waitOut(desired, cluster, step, entries)) {
+        return waits(entries, desired, cluster.observe(), step);
+      }
+    }
+    return new Forecast(entries, End.UNKNOWN, "the steps do not come to an end");
+  }
+
+  private static boolean takesOverData(Step step) {
+    return step instanceof Step.Inherit
+        || (step instanceof Step.CreateRecord create
+            && create.reason().equals(Succession.TAKEN_UP));
+  }
+
+  /// When the renewal of Pods may begin, if one waits for that.
+  private static Optional<Instant> nextWindow(Desired desired, Observed observed) {
+    var s = new Situation(desired, observed);
+    if (desired.paused()
+        || s.sleeps()
+        || Updates.behind(s).isEmpty()
+        || Window.isOpen(desired.maintenanceWindows(), observed.now())) {
+      return Optional.empty();
+    }
+    Instant minute = observed.now().truncatedTo(ChronoUnit.MINUTES);
+    return Stream.iterate(minute.plusSeconds(60), time -> time.plusSeconds(60))
+        .limit(WEEK.toMinutes())
+        .filter(time -> Window.isOpen(desired.maintenanceWindows(), time))
+        .findFirst();
+  }
+
+  /// Lets time pass until the planner does more than note that members are still down. False if it
+  /// never does.
+  private static boolean waitOut(
+      Desired desired, Rehearsal cluster, Step wait, List<Entry> entries) {
+    Instant limit = cluster.observe().now().plus(LONGEST_WAIT);
+    for (int pass = 0; pass < MOST_PASSES && cluster.observe().now().isBefore(limit); pass++) {
+      Step step = Planner.next(desired, cluster.observe()).step();
+      if (step instanceof Step.Wait) {
+        cluster.moveClockTo(cluster.observe().now().plus(BETWEEN_LOOKS));
+      } else if (step instanceof Step.SaveRecord) {
+        cluster.perform(step);
+      } else {
+        entries.add(cluster.entry(wait));
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static Forecast done(List<Entry> entries, Desired desired, Observed last, Step done) {
+    String refusal = last.refused().pod();
+    if (desired.paused()) {
+      return new Forecast(entries, End.WAITS, done.reason());
+    }
+    return refusal.isEmpty()
+        ? new Forecast(entries, End.DONE, done.reason())
+        : new Forecast(entries, End.REFUSED, refusal);
+  }
+
+  private static Forecast waits(List<Entry> entries, Desired desired, Observed last, Step wait) {
+    if (wait.reason().equals(last.refused().pod())) {
+      return new Forecast(entries, End.REFUSED, wait.reason());
+    }
+    String why =
+        Stall.of(desired, last)
+            .map(stall -> stall.member().map(m -> m.name() + ": ").orElse("") + stall.why())
+            .orElse(wait.reason());
+    return new Forecast(entries, End.WAITS, why);
+  }
+}

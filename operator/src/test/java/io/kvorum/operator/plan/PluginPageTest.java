@@ -1,0 +1,173 @@
+package io.kvorum.operator.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.kubectl.PlanView;
+import io.kvorum.operator.kubectl.StatusView;
+import io.kvorum.operator.observe.Sight;
+import io.kvorum.operator.pods.Settings;
+import io.kvorum.operator.status.Report;
+import io.kvorum.operator.tls.Encryption;
+import io.kvorum.testkit.Golden;
+import io.kvorum.testkit.ProjectRoot;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/// The texts in `docs/run/kubectl.md` are what the plugin prints for a simulated cluster, whose
+/// status the operator's own code writes.
+final class PluginPageTest {
+
+  private static final Pattern EXAMPLE =
+      Pattern.compile("(<!-- (?<name>[a-z -]+) -->\n```text\n\\$ .*\n)(?s:.*?)```");
+
+  private static final String THREE = "replicas: 3, version: 0.1.0";
+  private static final String MANUAL = THREE + ", failurePolicy: {mode: Manual}";
+
+  private static final Map<String, Supplier<String>> EXAMPLES =
+      Map.of(
+          "status healthy", () -> new Demo(THREE).status(),
+          "status working", () -> new Demo(THREE).replace("demo-2").after(1).status(),
+          "status degraded", () -> new Demo(THREE).loseNodeOf("demo-3").after(90).status(),
+          "status stalled", () -> new Demo(MANUAL).loseNodeOf("demo-3").after(300).status(),
+          "status down",
+              () -> new Demo(THREE).loseNodeOf("demo-2").loseNodeOf("demo-3").after(90).status(),
+          "plan grow", () -> new Demo(THREE).plan("replicas: 5, version: 0.1.0"),
+          "plan upgrade", () -> new Demo(THREE).plan("replicas: 3, version: 0.2.0"),
+          "plan shrink", () -> new Demo(THREE).plan("replicas: 1, version: 0.1.0"),
+          "plan repair first",
+              () ->
+                  new Demo(THREE)
+                      .loseNodeOf("demo-3")
+                      .after(60)
+                      .plan("replicas: 4, version: 0.1.0"),
+          "plan no quorum",
+              () ->
+                  new Demo(THREE)
+                      .loseNodeOf("demo-2")
+                      .loseNodeOf("demo-3")
+                      .after(90)
+                      .plan("replicas: 1, version: 0.1.0"));
+
+  @Test
+  void page_showsWhatThePluginPrints() throws IOException {
+    Path page = ProjectRoot.find().resolve("docs/run/kubectl.md");
+    String text = Files.readString(page);
+    assertThat(EXAMPLE.matcher(text).results().map(found -> found.group("name")))
+        .containsExactlyInAnyOrderElementsOf(EXAMPLES.keySet());
+    Golden.file(
+        page,
+        EXAMPLE
+            .matcher(text)
+            .replaceAll(found ->
+                Matcher.quoteReplacement(
+                    found.group(1)
+                        + Objects.requireNonNull(EXAMPLES.get(found.group("name"))).get()
+                        + "```")));
+  }
+
+  /// A formed cluster of three.
+  private static final class Demo {
+
+    private final World world = new World(3, false);
+    private final StoreCluster cluster;
+    private final Settings settings;
+    private @Nullable StoreClusterStatus status;
+
+    Demo(String spec) {
+      cluster = cluster(spec);
+      settings = Settings.of(cluster);
+      world.desired = settings.desired();
+      ForecastTest.carryOut(world);
+      after(10);
+    }
+
+    private static StoreCluster cluster(String spec) {
+      return Serialization.unmarshal(
+          """
+          metadata: {name: demo, namespace: default, generation: 1}
+          spec: {%s, storage: {size: "100"}}
+          """
+              .formatted(spec),
+          StoreCluster.class);
+    }
+
+    Demo replace(String member) {
+      world.ask(Request.Type.REPLACE_MEMBER, member);
+      return this;
+    }
+
+    Demo loseNodeOf(String member) {
+      world.kubernetes.deadNodes.put(node(member), world.now);
+      return this;
+    }
+
+    private int node(String member) {
+      return Objects.requireNonNull(world.kubernetes.pods.get(member)).node;
+    }
+
+    Demo after(int seconds) {
+      for (Instant end = world.now.plusSeconds(seconds); world.now.isBefore(end); ) {
+        Step step = report();
+        world.perform(step, world.kubernetes.latchesVersion);
+        boolean rests = step instanceof Step.Wait || step instanceof Step.Done;
+        world.tick(Duration.ofMillis(rests ? 1_000 : 10));
+      }
+      return this;
+    }
+
+    private Step report() {
+      Observed observed = world.observe();
+      Decision decision = Planner.next(world.desired, observed);
+      var details = new HashMap<String, Sight.Details>();
+      for (Member member : observed.members()) {
+        if (member.pod() instanceof PodState.Present) {
+          details.put(
+              member.name(),
+              new Sight.Details(
+                  "node-" + (node(member.name()) + 1),
+                  member.answers() ? settings.version() : "",
+                  0,
+                  member.answers() ? 50_000_000 : 0,
+                  List.of(),
+                  "",
+                  member.createdAt()));
+        }
+      }
+      status =
+          Report.of(
+              settings,
+              new Sight(observed, details, Map.of(), Map.of(), Encryption.NONE),
+              new Report.Taken(decision.step(), decision.objections(), ""),
+              1L,
+              status);
+      return decision.step();
+    }
+
+    String status() {
+      cluster.setStatus(status);
+      return StatusView.of(cluster, world.unfinishedRequests()).text(world.now);
+    }
+
+    String plan(String edit) {
+      StoreCluster edited = cluster(edit);
+      Observed observed = world.observe();
+      Forecast forecast = Forecast.of(Settings.of(edited).desired(), observed);
+      return PlanView.of(cluster, edited, observed, forecast, List.of()).text();
+    }
+  }
+}
