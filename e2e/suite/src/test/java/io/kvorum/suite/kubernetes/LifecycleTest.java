@@ -66,6 +66,12 @@ final class LifecycleTest {
       List<String> five = cluster.members();
       cluster.act("scale 5 to 3", 3, () -> cluster.scale(3));
       assertThat(five).containsAll(cluster.members());
+      String leader = cluster.leader();
+      cluster.act(
+          "replace the leader on request, the operator killed midway",
+          3,
+          () -> replace(kubernetes, leader));
+      assertThat(cluster.members()).doesNotContain(leader);
       cluster.act("scale 3 to 1", 1, () -> cluster.scale(1));
       cluster.judge();
       assertThat(kubernetes.kubectl("get", "events", "--field-selector=reason=VolumeDeleted"))
@@ -73,5 +79,25 @@ final class LifecycleTest {
           .doesNotContain(five.stream().map(name -> name + " ").toList());
       assertThat(kubernetes.kubectl("logs", cluster.leader())).doesNotContain("Failed to resolve");
     }
+  }
+
+  private static void replace(Kubernetes kubernetes, String member) {
+    kubernetes.apply(
+        """
+        apiVersion: kvorum.io/v1alpha1
+        kind: StoreOperation
+        metadata: {name: replace}
+        spec: {clusterRef: {name: demo}, type: ReplaceMember, replaceMember: {member: %s}}
+        """
+            .formatted(member));
+    String path =
+        "/apis/kvorum.io/v1alpha1/namespaces/%s/storeoperations/replace"
+            .formatted(kubernetes.namespace());
+    Kubernetes.await("it is begun", TrialCluster.SETTLES, () -> kubernetes.get(path).has("status"));
+    kubernetes.killOperator();
+    Kubernetes.await(
+        "it has succeeded",
+        TrialCluster.SETTLES,
+        () -> kubernetes.get(path).at("/status/phase").asText().equals("Succeeded"));
   }
 }
