@@ -2,7 +2,7 @@
 
 # What the tests run beside the project's own programs: command:Debian package.
 tools=(etcd:etcd-server etcdctl:etcd-client kubectl:kubernetes-client curl:curl openssl:openssl dnsmasq:dnsmasq-base
-  ps:procps setpriv:util-linux script:bsdutils runc:runc prometheus:prometheus promtool:prometheus)
+  ps:procps setpriv:util-linux script:bsdutils runc:runc prometheus:prometheus promtool:prometheus git:git)
 
 test_usage() {
   cat <<'TEXT'

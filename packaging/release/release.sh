@@ -1,0 +1,233 @@
+# `./kvorum release`: sourced by the launcher, whose functions and variables it uses.
+# shellcheck shell=bash disable=SC2154
+
+CYCLONEDX=org.cyclonedx:cyclonedx-maven-plugin:2.9.3
+PROJECT_URL=https://github.com/kvorum/kvorum
+
+release_usage() {
+  cat <<'TEXT'
+Usage: ./kvorum release --key FILE [--arm64-images FOLDER] [--check]
+
+Makes the files of a release in target/release, with SBOMs, checksums and a signature. It publishes nothing.
+It needs an amd64 machine and a clean Git tree. docs/releasing.md tells more.
+
+  --key FILE             the private key that signs: ECDSA P-256, as PEM without a password
+  --arm64-images FOLDER  take the images that `./kvorum images` made on an arm64 machine, which have start-up caches
+  --check                only check the key, the tree and the versions
+TEXT
+}
+
+release() {
+  local key='' arm64_images='' check='' version out=$root/target/release work=$root/target/release.work
+  while [ $# -gt 0 ]; do
+    case $1 in
+      -h | --help) release_usage; return ;;
+      --check) check=yes ;;
+      --key | --arm64-images)
+        [ $# -ge 2 ] || fail "$1 needs a value"
+        if [ "$1" = --key ]; then key=$2; else arm64_images=$2; fi
+        shift
+        ;;
+      *) fail "release knows no $1; ./kvorum release --help lists what it takes" ;;
+    esac
+    shift
+  done
+  version=$(sed -n 's,^  <version>\(.*\)</version>$,\1,p' "$root/pom.xml")
+  need git openssl
+  check_key
+  check_tree
+  check_versions
+  [ -z "$check" ] || { printf 'kvorum: %s can be released\n' "$version"; return; }
+  check_machine
+  find_jdk
+
+  umask 022
+  # What is meant for the programs on this machine stays out of the release.
+  unset KVORUM_JAVA_OPTS KVORUM_BUILD
+  rm -rf "$out" "$work"
+  mkdir -p "$out" "$work"
+  release_programs
+  release_images
+  release_plugin
+  release_manifests
+  release_sboms
+  release_test_input
+  release_sign
+  rm -rf "$work"
+  (cd "$out" && du -h --apparent-size -- *)
+  printf 'kvorum: release %s is in %s\n' "$version" "${out#"$PWD/"}"
+}
+
+need() {
+  local program
+  for program; do
+    command -v "$program" >/dev/null || fail "release needs the program $program, which is not on the PATH"
+  done
+}
+
+check_key() {
+  local advice='Make one with: openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out FILE'
+  [ -n "$key" ] || fail "release needs --key FILE, the private key that signs. $advice"
+  [ -r "$key" ] || fail "cannot read the key $key. $advice"
+  [[ $(openssl pkey -in "$key" -passin pass: -noout -text_pub 2>/dev/null) == *prime256v1* ]] \
+    || fail "$key is not an ECDSA P-256 private key without a password. $advice"
+}
+
+check_tree() {
+  local changes
+  changes=$(git -C "$root" status --porcelain) || fail "release needs a Git checkout, and $root is none"
+  [ -z "$changes" ] || fail "the tree has changes that are not committed; commit or remove them:"$'\n'"$changes"
+}
+
+check_versions() {
+  local wrong
+  [[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+(-rc\.[0-9]+)?$ ]] \
+    || fail "pom.xml has the version '$version'; a release needs one such as 1.2.3 or 1.2.3-rc.1"
+  wrong=$(
+    cd "$root" || exit
+    {
+      grep -HE '^(version|appVersion):' manifests/charts/*/Chart.yaml
+      grep -HE 'image: "?ghcr.io/kvorum/|app.kubernetes.io/version:' manifests/*.yaml
+      grep -HE '^  version:' --exclude=upstream-etcd.yaml manifests/samples/*.yaml
+      grep -Hm1 '^## ' CHANGELOG.md || echo 'CHANGELOG.md: no section'
+    } | grep -vE "[ :\"]${version//./\\.}\"?\$" || :
+  )
+  [ -z "$wrong" ] || fail "pom.xml has the version $version, and these lines have another; make them agree:"$'\n'"$wrong"
+}
+
+check_machine() {
+  local image
+  [ "$(uname -m)" = x86_64 ] || fail 'release runs on amd64. On arm64 run ./kvorum images, and pass its archives by --arm64-images'
+  need helm kubectl dpkg-deb etcdctl curl
+  for image in store operator; do
+    [ -z "$arm64_images" ] || [ -r "$arm64_images/$image-arm64.tar" ] \
+      || fail "there is no $arm64_images/$image-arm64.tar; ./kvorum images --platform arm64 makes it"
+  done
+}
+
+step() {
+  printf 'kvorum: release: %s\n' "$1" >&2
+}
+
+# Packs the folder $2 of $work as the file $1 of the release.
+pack() {
+  tar -czf "$out/$1" --sort=name --owner=0 --group=0 --numeric-owner -C "$work" "$2"
+}
+
+# The Debian package, and its programs as an archive for other distributions.
+release_programs() {
+  step 'the Debian package and the programs'
+  rm -rf "$root/packaging/deb/target"
+  package
+  cp "$root/packaging/deb/target/kvorum_${version}_amd64.deb" "$out"
+  dpkg-deb -x "$out/kvorum_${version}_amd64.deb" "$work/deb"
+  mv "$work/deb/usr/lib/kvorum" "$work/kvorum-$version"
+  cp "$root/LICENSE" "$work/kvorum-$version"
+  pack "kvorum-$version-linux-amd64.tar.gz" "kvorum-$version"
+}
+
+release_images() {
+  local platforms=amd64,arm64 image platform
+  step 'the images'
+  mkdir -p "$root/target/images"
+  if [ -n "$arm64_images" ]; then
+    platforms=amd64
+    [ "$arm64_images" -ef "$root/target/images" ] || cp "$arm64_images"/{store,operator}-arm64.tar "$root/target/images"
+  fi
+  "$root/kvorum" images --platform $platforms
+  for image in store operator; do
+    for platform in amd64 arm64; do
+      [[ $(tar -xOf "$root/target/images/$image-$platform.tar" index.json) == *"/$image:$version\""* ]] \
+        || fail "$image-$platform.tar is not the image of $version; build it from this commit"
+      cp "$root/target/images/$image-$platform.tar" "$out/$image-$version-$platform.oci.tar"
+    done
+  done
+}
+
+# The plugin is in the operator's jars. So its archive takes them, and the Java runtime, from the operator's image.
+release_plugin() {
+  local platform image plugin blob
+  step 'the kubectl plugin'
+  for platform in amd64 arm64; do
+    image=$work/operator-$platform plugin=$work/$platform/kubectl-kvorum
+    mkdir -p "$image/files" "$plugin"
+    tar -xf "$out/operator-$version-$platform.oci.tar" -C "$image"
+    for blob in "$image"/blobs/sha256/*; do
+      ! gzip -t "$blob" 2>/dev/null || tar --no-same-owner -xzf "$blob" -C "$image/files"
+    done
+    mv "$image"/files/opt/kvorum/{java,lib} "$plugin"
+    sed -n '/^-cp$/{n;s,/opt/kvorum/,,g;p}' "$image/files/opt/kvorum/operator.args" >"$plugin/kubectl.classpath"
+    cp "$root"/{LICENSE,packaging/programs.sh,packaging/release/kubectl-kvorum,packaging/kubectl/kubectl_complete-kvorum} "$plugin"
+    if [ $platform = amd64 ]; then
+      train_kubernetes "$plugin"
+      [ -s "$plugin/kubectl.aot" ] || fail 'the plugin has no start-up cache; the reason stands above'
+    fi
+    work=$work/$platform pack "kubectl-kvorum-$version-linux-$platform.tar.gz" kubectl-kvorum
+  done
+  krew_manifest >"$out/krew-kvorum-$version.yaml"
+}
+
+krew_manifest() {
+  local platform file
+  cat <<YAML
+apiVersion: krew.googlecontainertools.github.com/v1alpha2
+kind: Plugin
+metadata:
+  name: kvorum
+spec:
+  version: v$version
+  homepage: $PROJECT_URL
+  shortDescription: Inspect and operate Kvorum store clusters
+  description: |
+    Shows how a StoreCluster is and what to do next, and what the operator would do for an edit.
+    Moves the leader, replaces members, and collects logs and reports.
+  platforms:
+YAML
+  for platform in amd64 arm64; do
+    file=kubectl-kvorum-$version-linux-$platform.tar.gz
+    cat <<YAML
+    - selector:
+        matchLabels: {os: linux, arch: $platform}
+      uri: $PROJECT_URL/releases/download/v$version/$file
+      sha256: "$(sha256sum <"$out/$file" | cut -d' ' -f1)"
+      bin: kubectl-kvorum/kubectl-kvorum
+YAML
+  done
+}
+
+release_manifests() {
+  step 'the charts and the install YAML'
+  helm package "$root"/manifests/charts/*/ --destination "$out" >/dev/null
+  kubectl kustomize "$root/manifests" >"$out/install-$version.yaml"
+}
+
+# Runs Maven, and shows its output only when it fails.
+quiet_maven() {
+  maven "$@" >"$work/maven.log" 2>&1 || { tail -n 40 "$work/maven.log" >&2; fail "Maven failed; its output is in $work/maven.log"; }
+}
+
+# The module of the Debian package depends on exactly what the store's image holds: member and client.
+release_sboms() {
+  step 'the SBOMs'
+  quiet_maven -Dquick -pl packaging/deb,operator -am compile "$CYCLONEDX:makeBom" -Dcyclonedx.skipNotDeployed=false \
+    -DoutputFormat=json -DprojectType=application -DincludeProvidedScope=false
+  cp "$root/packaging/deb/target/bom.json" "$out/store-$version.cdx.json"
+  cp "$root/operator/target/bom.json" "$out/operator-$version.cdx.json"
+}
+
+# The tests that read this input also write it. CI=true makes them fail where they would be left out.
+release_test_input() {
+  step 'the test input for later versions'
+  CI=true KVORUM_BUILD=skip quiet_maven test -Dquick -pl operator,e2e/suite -am -Dtest=KeptDataTest,KeptPodsTest \
+    -Dsurefire.failIfNoSpecifiedTests=false -Drelease.keep="$work/$version"
+  pack "test-input-$version.tar.gz" "$version"
+}
+
+# One signature covers all files, through their checksums.
+release_sign() {
+  step 'the checksums and the signature'
+  (cd "$out" && sha256sum -- * >"$work/SHA256SUMS")
+  mv "$work/SHA256SUMS" "$out"
+  openssl pkey -in "$key" -pubout -out "$out/kvorum.pub"
+  openssl dgst -sha256 -sign "$key" -out "$out/SHA256SUMS.sig" "$out/SHA256SUMS"
+}
