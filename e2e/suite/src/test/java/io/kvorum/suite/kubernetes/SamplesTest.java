@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 final class SamplesTest {
 
   @Test
-  void everySample_isAccepted(LocalKubernetes kubernetes) throws IOException {
+  void everySample_isAccepted(Kubernetes kubernetes) throws IOException {
     Path samples = ProjectRoot.find().resolve("manifests/samples");
 
     String accepted =
