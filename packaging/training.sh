@@ -36,9 +36,9 @@ train() {
   printf 'kvorum: preparing fast starts: a cluster at work\n' >&2
   trainee 1 "${learning_flags[@]}" -XX:AOTCacheOutput="$folder/node.aot" -Dkvorum.jvm-ends=true
   trainee 2 -XX:TieredStopAtLevel=1
-  (await 60 trainee_serves 1 && await 60 trainee_serves 2 && "$work") </dev/null >"$folder/log" 2>&1 &
+  (await 600 trainee_serves 1 && await 600 trainee_serves 2 && "$work") </dev/null >"$folder/log" 2>&1 &
   pids+=($!)
-  timeout 300 sleep infinity </dev/null >/dev/null 2>&1 9>&- &
+  timeout 900 sleep infinity </dev/null >/dev/null 2>&1 9>&- &
   pids+=($!)
   # For the work, for a member that ended, or until it takes too long.
   wait -n "${pids[@]}" && works=yes
@@ -165,9 +165,10 @@ train_kubernetes() {
   printf '%s\n' "#!$BASH" "root=${folder@Q}" "$(declare -p programs dist JAVA_HOME {node,operator,localkube,kubectl}_flags)" \
     "$(declare -f java_arguments run learner)" 'learner "$@"' >"$folder/kvorum"
   chmod +x "$folder/kvorum"
-  setpriv --pdeathsig KILL "$folder/kvorum" localkube up --port 0 --state-dir "$folder/state" </dev/null >"$folder/log" 2>&1 9>&- &
+  setpriv --pdeathsig KILL "$folder/kvorum" localkube up --port 0 --wait 900 --state-dir "$folder/state" \
+    </dev/null >"$folder/log" 2>&1 9>&- &
   pid=$!
-  await 300 formed_or_ended || :
+  await 900 formed_or_ended || :
   [ ! -e "$programs/kubectl.classpath" ] \
     || "$folder/kvorum" kubectl status --kubeconfig "$folder/state/kubeconfig" </dev/null >>"$folder/log" 2>&1 9>&- || :
   kill -TERM $pid 2>/dev/null || :
@@ -177,7 +178,8 @@ train_kubernetes() {
     {
       grep -qsx yes "$folder/state/server/ready" && (cd "$folder" && ./kvorum $name --create) >>"$folder/log" 2>&1 \
         && mv "$folder/$name.aot" "$programs" \
-        || printf 'kvorum: no fast start for %s: %s\n' $name "$(grep -v 'AOTConfiguration recorded' "$folder/log" | tail -n 1)" >&2
+        || printf 'kvorum: no fast start for %s: %s\n' $name \
+          "$(grep -Ev '^$|AOTConfiguration recorded|Stopping all' "$folder/log" | tail -n 1)" >&2
     } &
   done
   wait
