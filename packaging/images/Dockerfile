@@ -9,6 +9,7 @@ ARG TARGETARCH
 COPY store-${TARGETARCH}/ /
 ENV LC_ALL=C.UTF-8 PATH=/usr/local/bin:/usr/bin:/bin:/opt/kvorum/java/bin ROCKSDB_MUSL_LIBC=false
 USER 65532:65532
+WORKDIR /var/lib/kvorum
 ENTRYPOINT ["/opt/kvorum/java/bin/java", "@/opt/kvorum/node.args"]
 
 FROM scratch AS operator
@@ -16,4 +17,5 @@ ARG TARGETARCH
 COPY operator-${TARGETARCH}/ /
 ENV LC_ALL=C.UTF-8 PATH=/usr/local/bin:/usr/bin:/bin:/opt/kvorum/java/bin ROCKSDB_MUSL_LIBC=false
 USER 65532:65532
+WORKDIR /tmp
 ENTRYPOINT ["/opt/kvorum/java/bin/java", "@/opt/kvorum/operator.args"]

@@ -23,6 +23,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The OCI archive of one image for one platform, in the folder `output`.
@@ -72,6 +73,7 @@ record Archive(Path output, Image image, Platform platform, String version) {
         .setCreationTime(FILE_TIME)
         .setUser(Image.USER)
         .setEnvironment(Image.environment())
+        .setWorkingDirectory(AbsoluteUnixPath.get("/" + image.workingFolder()))
         .setEntrypoint(image.entryPoint())
         .addLabel("org.opencontainers.image.title", "kvorum-" + image)
         .addLabel("org.opencontainers.image.description", image.description())
@@ -99,7 +101,7 @@ record Archive(Path output, Image image, Platform platform, String version) {
     for (Path file : Folders.walk(root())) {
       String path = root().relativize(file).toString();
       // Jib adds the folders above a file by itself.
-      if (!Files.isDirectory(file) || path.equals("tmp")) {
+      if (!Files.isDirectory(file) || path.equals("tmp") || path.equals(image.workingFolder())) {
         layers
             .computeIfAbsent(
                 layerOf(path),
@@ -117,12 +119,13 @@ record Archive(Path output, Image image, Platform platform, String version) {
     if (path.startsWith(Image.HOME + "/lib/") && !path.endsWith("-" + version + ".jar")) {
       return Layer.LIBRARIES;
     }
-    return path.startsWith(Image.HOME) || path.startsWith("usr/local/")
+    return Stream.of(Image.HOME, "usr/local/", Image.STORE.workingFolder())
+            .anyMatch(path::startsWith)
         ? Layer.PROGRAMS
         : Layer.SYSTEM;
   }
 
-  /// Root owns everything and every user may read it. The only folder is /tmp.
+  /// Root owns everything and every user may read it. The folders that are named are for writing.
   private static FilePermissions permissions(Path file) {
     if (Files.isDirectory(file)) {
       return FilePermissions.fromOctalString("777");

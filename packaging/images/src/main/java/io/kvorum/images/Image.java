@@ -36,6 +36,14 @@ enum Image {
     };
   }
 
+  /// Where it starts. Every user may write there, and so in a new volume that Docker mounts there.
+  String workingFolder() {
+    return switch (this) {
+      case STORE -> "var/lib/kvorum";
+      case OPERATOR -> "tmp";
+    };
+  }
+
   List<String> entryPoint() {
     return command(programs().getFirst());
   }

@@ -39,7 +39,7 @@ record ProgramFiles(Path project, Path built) {
 
   private static final Pattern NATIVE_CODE = Pattern.compile(".*\\.(so|dll|dylib|jnilib)");
 
-  /// Adds jars, native libraries and /tmp to the folder `root`.
+  /// Adds jars, native libraries and the writable folders to the folder `root`.
   void add(Image image, Platform platform, Path root) throws IOException {
     Path home = root.resolve(Image.HOME);
     Files.createDirectories(home.resolve("lib"));
@@ -60,8 +60,11 @@ record ProgramFiles(Path project, Path built) {
     Folders.write(
         root.resolve("usr/share/doc/kvorum/copyright"),
         Files.readString(project.resolve("LICENSE")));
-    Files.setPosixFilePermissions(
-        Files.createDirectory(root.resolve("tmp")), PosixFilePermissions.fromString("rwxrwxrwx"));
+    for (String folder : List.of("tmp", image.workingFolder())) {
+      Files.setPosixFilePermissions(
+          Files.createDirectories(root.resolve(folder)),
+          PosixFilePermissions.fromString("rwxrwxrwx"));
+    }
     if (image == Image.STORE) {
       for (Platform.NativeLibrary library : platform.nativeLibraries()) {
         unpack(library, home.resolve("lib"));

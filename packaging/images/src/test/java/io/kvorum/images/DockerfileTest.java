@@ -20,6 +20,7 @@ final class DockerfileTest {
         COPY %s-${TARGETARCH}/ /
         ENV %s
         USER %s
+        WORKDIR /%s
         ENTRYPOINT ["%s"]
         """
             .formatted(
@@ -29,6 +30,7 @@ final class DockerfileTest {
                     .map(variable -> variable.getKey() + "=" + variable.getValue())
                     .collect(joining(" ")),
                 Image.USER,
+                image.workingFolder(),
                 String.join("\", \"", image.entryPoint()));
     assertThat(ProjectRoot.find().resolve("packaging/images/Dockerfile")).content().contains(stage);
   }

@@ -120,14 +120,14 @@ final class ImagesTest {
   void memberWithoutALibrary_namesIt_andBlamesNoDisk() throws IOException {
     UnpackedImage broken = UnpackedImage.of(archive("store"));
     for (Path file : broken.files()) {
-      if (file.endsWith("libstdc++.so.6")) {
+      if (file.getFileName().toString().startsWith("librocksdbjni")) {
         Files.delete(file);
       }
     }
     try (var container = new Container(broken, folder)) {
       Program.Result result = member(container, Loopback.next(2379, 2380)).run(BOUND);
-      assertThat(result.exitCode()).as(result.errors()).isNotIn(0, 74);
-      assertThat(result.errors()).contains("libstdc++.so.6").doesNotContain("disk");
+      assertThat(result.exitCode()).as(result.errors()).isEqualTo(69);
+      assertThat(result.errors()).contains("librocksdbjni-linux").doesNotContain("disk");
     }
   }
 
