@@ -28,13 +28,6 @@ import java.util.Objects;
 /// Pushes archives as they are, so the registry has the digests that the archives have.
 final class Registry {
 
-  /// Jib reads such an entry, but has no public way to make one.
-  private static final String INDEX_ENTRY =
-      """
-      {"mediaType": "%s", "size": %s, "digest": "%s",
-       "platform": {"os": "linux", "architecture": "%s"}}
-      """;
-
   private Registry() {}
 
   /// The credentials that `docker login` has stored.
@@ -108,8 +101,14 @@ final class Registry {
     }
     BlobDescriptor pushed = Digests.computeDigest(manifest);
     client.pushManifest(manifest, pushed.getDigest().toString());
+    // Jib reads such an entry, but has no public way to make one.
+    String entry =
+        """
+        {"mediaType": "%s", "size": %s, "digest": "%s",
+         "platform": {"os": "linux", "architecture": "%s"}}
+        """;
     return JsonTemplateMapper.readJson(
-        INDEX_ENTRY.formatted(
+        entry.formatted(
             manifest.getManifestMediaType(), pushed.getSize(), pushed.getDigest(), platform),
         OciIndexTemplate.ManifestDescriptorTemplate.class);
   }

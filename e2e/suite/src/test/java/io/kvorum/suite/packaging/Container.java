@@ -21,19 +21,6 @@ final class Container implements AutoCloseable {
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  private static final String BUNDLE =
-      """
-      {"ociVersion": "1.0.2",
-       "root": {"path": "%s", "readonly": true},
-       "process": {"user": {"uid": %d, "gid": 0}, "cwd": "/", "noNewPrivileges": true,
-                   "capabilities": {}, "args": %s, "env": %s},
-       "mounts": [
-         {"destination": "/proc", "type": "proc", "source": "proc"},
-         {"destination": "/dev", "type": "tmpfs", "source": "tmpfs", "options": ["mode=755"]},
-         {"destination": "/data", "source": "%s", "options": ["bind", "noexec"]}],
-       "linux": {"namespaces": [{"type": "pid"}, {"type": "mount"}]}}
-      """;
-
   private final String name = "kvorum-test-" + UUID.randomUUID();
   private final UnpackedImage image;
   private final Path folder;
@@ -59,11 +46,24 @@ final class Container implements AutoCloseable {
     words.addAll(List.of(arguments));
     List<String> environment = texts(image.configuration().at("/config/Env"));
     environment.add("JAVA_TOOL_OPTIONS=" + javaOptions);
+    String bundle =
+        """
+        {"ociVersion": "1.0.2",
+         "root": {"path": "%s", "readonly": true},
+         "process": {"user": {"uid": %d, "gid": 0}, "cwd": %s, "noNewPrivileges": true,
+                     "capabilities": {}, "args": %s, "env": %s},
+         "mounts": [
+           {"destination": "/proc", "type": "proc", "source": "proc"},
+           {"destination": "/dev", "type": "tmpfs", "source": "tmpfs", "options": ["mode=755"]},
+           {"destination": "/data", "source": "%s", "options": ["bind", "noexec"]}],
+         "linux": {"namespaces": [{"type": "pid"}, {"type": "mount"}]}}
+        """;
     Files.writeString(
         folder.resolve("config.json"),
-        BUNDLE.formatted(
+        bundle.formatted(
             image.root(),
             USER,
+            image.configuration().at("/config/WorkingDir"),
             JSON.writeValueAsString(words),
             JSON.writeValueAsString(environment),
             volume()));
