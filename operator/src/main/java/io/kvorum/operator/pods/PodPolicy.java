@@ -47,6 +47,7 @@ public record PodPolicy(
     Stream<String> ofContainers =
         Stream.of(pod.getContainers(), pod.getInitContainers())
             .flatMap(List::stream)
+            .filter(Objects::nonNull)
             .map(Container::getImage);
     Stream<String> ofVolumes =
         pod.getVolumes().stream()
