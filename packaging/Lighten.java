@@ -1,3 +1,9 @@
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassHierarchyResolver;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.ClassTransform;
+import java.lang.classfile.CodeTransform;
+
 /// Takes the manifests out of the jars named. A JVM with a start-up cache reads a jar's manifest whenever it loads a class from
 /// there, whether it says anything or not: some thousand times before `main`.
 ///
@@ -7,10 +13,30 @@ void main(String[] jars) throws IOException {
     try (FileSystem files = FileSystems.newFileSystem(Path.of(jar))) {
       Path manifest = files.getPath("META-INF/MANIFEST.MF");
       unsign(manifest.getParent());
+      if (Files.exists(files.getPath("picocli"))) {
+        renew(Path.of(jar), files.getPath("picocli"));
+      }
       if (hasVersions(files.getPath("META-INF/versions"))) {
         Files.writeString(manifest, "Manifest-Version: 1.0\nMulti-Release: true\n\n");
       } else {
         Files.deleteIfExists(manifest);
+      }
+    }
+  }
+}
+
+/// The JVM keeps classes for Java 5 out of its cache, and picocli's take 0.2 s to load. They get the format of Java 8, with the
+/// same code.
+void renew(Path jar, Path folder) throws IOException {
+  try (var loader = new URLClassLoader(new URL[] {jar.toUri().toURL()}); Stream<Path> files = Files.walk(folder)) {
+    ClassFile format = ClassFile.of(ClassFile.ClassHierarchyResolverOption.of(ClassHierarchyResolver.ofResourceParsing(loader)));
+    // Code that is written anew gets the stack maps that the newer format needs.
+    ClassTransform renewal = ClassTransform.transformingMethodBodies(CodeTransform.ACCEPT_ALL)
+        .andThen(ClassTransform.endHandler(builder -> builder.withVersion(ClassFile.JAVA_8_VERSION, 0)));
+    for (Path file : files.filter(each -> each.toString().endsWith(".class")).toList()) {
+      ClassModel old = format.parse(file);
+      if (old.majorVersion() < ClassFile.JAVA_6_VERSION) {
+        Files.write(file, format.transformClass(old, renewal));
       }
     }
   }
