@@ -12,7 +12,6 @@ import io.kvorum.crds.StoreOperation;
 import io.kvorum.operator.observe.OperationText;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.Refusal;
-import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -81,12 +80,10 @@ final class Api implements AutoCloseable {
   }
 
   private Config read(Path file) {
-    try {
-      return Config.fromKubeconfig(
-          context, Files.readString(file), file.toAbsolutePath().toString());
-    } catch (IOException e) {
-      throw new Failure("cannot read the kubeconfig " + file, e);
+    if (!Files.isReadable(file)) {
+      throw new Failure("cannot read the kubeconfig " + file);
     }
+    return Config.fromKubeconfig(context, file.toAbsolutePath().toFile());
   }
 
   String namespace() {
@@ -191,7 +188,9 @@ final class Api implements AutoCloseable {
     }
     String server = "the Kubernetes API at " + client.getMasterUrl();
     return switch (answer.getCode()) {
-      case -1, 0 -> "cannot reach %s: %s".formatted(server, cause);
+      case -1, 0 ->
+          "cannot reach %s: %s"
+              .formatted(server, Objects.requireNonNullElse(root.getMessage(), "no connection"));
       case HttpURLConnection.HTTP_UNAUTHORIZED ->
           server + " does not accept your credentials; log in again, and try kubectl get pods";
       case HttpURLConnection.HTTP_NOT_FOUND ->

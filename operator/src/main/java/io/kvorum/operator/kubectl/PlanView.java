@@ -43,7 +43,7 @@ public record PlanView(
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Row(String action, String target, @Nullable Integer mayFail, String why) {}
 
-  /// @param live null for a new cluster
+  /// The plan for an edit. `live` is null for a new cluster.
   public static PlanView of(
       @Nullable StoreCluster live,
       StoreCluster edited,

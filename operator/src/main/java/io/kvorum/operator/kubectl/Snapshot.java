@@ -59,7 +59,7 @@ final class Snapshot implements ClusterState, StoreState {
   private final OpenShift openShift;
   private boolean knowsNodes = true;
 
-  /// @param live the cluster as it is stored; for a new one, as it would be
+  /// `live` is the cluster as it is stored; a new one as it would be.
   Snapshot(Api api, StoreCluster live) {
     this.api = api;
     this.live = live;
