@@ -3,6 +3,7 @@ package io.kvorum.operator.plan;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// A state that no step of the planner ends: a person has to act.
 ///
@@ -49,7 +50,7 @@ public record Stall(String reason, String why, Optional<Member> member) {
     return s.observed().members().stream()
         .filter(m -> !m.answers() && m.record().phase() != MemberRecord.Phase.GONE)
         .filter(m -> m.seed() || m.record().memberId() != null)
-        .filter(m -> !s.isAskedToLeave(m.name()))
+        .filter(m -> Stream.ofNullable(s.seatOf(m)).noneMatch(s::isToBeReplaced))
         .flatMap(m ->
             whyNotReplaced(s, m).map(why -> new Stall("MemberDown", why, Optional.of(m))).stream())
         .findFirst();
