@@ -209,7 +209,7 @@ abstract class Kubernetes implements AutoCloseable {
 
   /// Where the API answers without a login. One `kubectl proxy` serves all questions: a kubectl for
   /// each question of a test that waits would keep the machine busy.
-  private synchronized String api() {
+  synchronized String api() {
     if (proxy == null) {
       proxy = start("proxy", "--port=0");
       proxy.awaitLine(PROXY_SERVES, COMMAND_BOUND);

@@ -1,6 +1,7 @@
 package io.kvorum.suite.kubernetes;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.LocalPortForward;
@@ -59,12 +60,16 @@ final class RealKubernetes extends Kubernetes {
 
   private final String namespace = PREFIX + UUID.randomUUID().toString().substring(0, 8);
   private final String faults = namespace + "-faults";
-  private final KubernetesClient client = new KubernetesClientBuilder().build();
+  private final KubernetesClient client;
   private final Map<String, LocalPortForward> forwardsByPod = new ConcurrentHashMap<>();
   private final Set<String> poweredOff = ConcurrentHashMap.newKeySet();
 
   RealKubernetes() {
     refuseIfInUse();
+    // Through kubectl's proxy, so that every way to log in works that works for kubectl.
+    Config config = Config.empty();
+    config.setMasterUrl(api());
+    client = new KubernetesClientBuilder().withConfig(config).build();
     String manifests = kubectl("kustomize", ProjectRoot.find().resolve("manifests").toString());
     applyAnywhere(manifests.replace(PUBLISHED_IMAGES, IMAGES));
     applyAnywhere(FAULTS.formatted(faults));
