@@ -18,9 +18,13 @@ public record Member(
     return pod instanceof PodState.Present there ? there.zone() : "";
   }
 
-  /// Whether Kubernetes leads clients to its Pod.
+  /// Whether Kubernetes finds its Pod ready. The Pod of a deleted node keeps its last status for a
+  /// minute: that counts only while the member answers.
   public boolean isReady() {
-    return pod instanceof PodState.Present there && there.ready() && !there.terminating();
+    return pod instanceof PodState.Present there
+        && there.ready()
+        && !there.terminating()
+        && (there.node() != PodState.NodeState.GONE || answers());
   }
 
   /// Whether it answers and sees no leader, for longer than its readiness probe bears.

@@ -8,18 +8,24 @@ import io.kvorum.localkube.api.Disruptions;
 import io.kvorum.localkube.json.Json;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /// What becomes of Pods whose node does not answer, or is gone: as in Kubernetes they are evicted
-/// when their tolerations run out, stay Terminating until the node is back, and are removed when
-/// the node is deleted.
+/// when their tolerations run out, stay Terminating until the node is back, and are removed some
+/// time after the node is deleted. Until then they keep their last status.
 final class NodeLife implements Controller {
 
   private static final String UNREACHABLE = "node.kubernetes.io/unreachable";
 
+  /// How long Kubernetes waits for a deleted node to register again.
+  private static final Duration QUARANTINE = Duration.ofSeconds(40);
+
   private final Objects objects;
+  private final Map<String, Instant> missingSince = new HashMap<>();
 
   NodeLife(Objects objects) {
     this.objects = objects;
@@ -41,13 +47,24 @@ final class NodeLife implements Controller {
         }
       }
     }
+    missingSince.keySet().removeAll(names);
     for (ObjectNode pod : pods) {
       String node = Json.text(pod, "spec", "nodeName");
       if (!node.isEmpty() && !names.contains(node)) {
-        objects.delete(objects.api().type("pods"), pod, DeleteOptions.now(Objects.uid(pod)));
+        next = shorter(next, collect(pod, missingSince.computeIfAbsent(node, _ -> Instant.now())));
       }
     }
     return next;
+  }
+
+  /// Removes the Pod of a deleted node when the quarantine is over; returns how long that takes.
+  private Duration collect(ObjectNode pod, Instant since) {
+    Duration left = Duration.between(Instant.now(), since.plus(QUARANTINE));
+    if (left.isPositive()) {
+      return left.plusMillis(10);
+    }
+    objects.delete(objects.api().type("pods"), pod, DeleteOptions.now(Objects.uid(pod)));
+    return NO_HURRY;
   }
 
   private static Duration shorter(Duration a, Duration b) {

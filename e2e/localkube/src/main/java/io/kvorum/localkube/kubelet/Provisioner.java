@@ -9,7 +9,9 @@ import java.util.function.UnaryOperator;
 /// Turns claims into volumes that are folders, and takes them back.
 ///
 /// A volume is made when the first Pod that uses the claim has a node, and belongs to that node, as
-/// disks of a real node do. A claim in use is protected from deletion until no Pod needs it.
+/// disks of a real node do. In a class with `volumeBindingMode: Immediate` it is made at once and
+/// follows its Pod to any node, as a disk on the network does. A claim in use is protected from
+/// deletion until no Pod needs it.
 final class Provisioner {
 
   private static final String PROTECTION = "kubernetes.io/pvc-protection";
@@ -59,10 +61,27 @@ final class Provisioner {
   }
 
   private void maybeBind(ObjectNode claim, List<ObjectNode> pods) {
+    if (ofClass(claim, "volumeBindingMode").equals("Immediate")) {
+      bind(claim, "");
+      return;
+    }
     pods.stream()
         .filter(pod -> uses(pod, claim) && !Json.text(pod, "spec", "nodeName").isEmpty())
         .findFirst()
         .ifPresent(pod -> bind(claim, Json.text(pod, "spec", "nodeName")));
+  }
+
+  private static String className(ObjectNode claim) {
+    String stated = Json.text(claim, "spec", "storageClassName");
+    return stated.isEmpty() ? CLASS : stated;
+  }
+
+  /// A field of the claim's StorageClass; empty if there is none.
+  private String ofClass(ObjectNode claim, String field) {
+    return cluster
+        .get("storageclasses.storage.k8s.io", "", className(claim))
+        .map(found -> Json.text(found, field))
+        .orElse("");
   }
 
   private void bind(ObjectNode claim, String node) {
@@ -119,15 +138,9 @@ final class Provisioner {
     JsonNode size = Json.at(claim, "spec", "resources", "requests", "storage");
     Json.with(spec, "capacity").put("storage", size == null ? "1Gi" : size.asText());
     spec.putArray("accessModes").add("ReadWriteOnce");
-    String stated = Json.text(claim, "spec", "storageClassName");
-    String wanted = stated.isEmpty() ? CLASS : stated;
-    String policy =
-        cluster
-            .get("storageclasses.storage.k8s.io", "", wanted)
-            .map(found -> Json.text(found, "reclaimPolicy"))
-            .orElse("Delete");
-    spec.put("persistentVolumeReclaimPolicy", policy);
-    spec.put("storageClassName", wanted);
+    String policy = ofClass(claim, "reclaimPolicy");
+    spec.put("persistentVolumeReclaimPolicy", policy.isEmpty() ? "Delete" : policy);
+    spec.put("storageClassName", className(claim));
     spec.put("volumeMode", "Filesystem");
     Json.with(spec, "local").put("path", volumes.claim(name).toString());
     ObjectNode reference = spec.putObject("claimRef");
@@ -135,11 +148,13 @@ final class Provisioner {
     for (String field : List.of("name", "namespace", "uid")) {
       reference.put(field, Json.text(claim, "metadata", field));
     }
-    ObjectNode term =
-        Json.with(spec, "nodeAffinity", "required").putArray("nodeSelectorTerms").addObject();
-    ObjectNode expression = term.putArray("matchExpressions").addObject();
-    expression.put("key", "kubernetes.io/hostname").put("operator", "In");
-    expression.putArray("values").add(node);
+    if (!node.isEmpty()) {
+      ObjectNode term =
+          Json.with(spec, "nodeAffinity", "required").putArray("nodeSelectorTerms").addObject();
+      ObjectNode expression = term.putArray("matchExpressions").addObject();
+      expression.put("key", "kubernetes.io/hostname").put("operator", "In");
+      expression.putArray("values").add(node);
+    }
     volume.putObject("status").put("phase", "Bound");
     return volume;
   }

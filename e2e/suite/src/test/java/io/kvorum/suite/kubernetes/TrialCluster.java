@@ -17,12 +17,10 @@ import io.kvorum.testkit.Effort;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
-import java.util.TreeSet;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -233,7 +231,18 @@ final class TrialCluster implements AutoCloseable {
   /// Deletes a Pod with its volume claim; another member must take its place, under a new name.
   void deletePodAndVolume(String pod) {
     String claim = kubernetes.pod(pod).findValue("claimName").asText();
-    lose(pod, () -> kubernetes.kubectl("delete", "pod/" + pod, "pvc/" + claim));
+    // The operator may be done before kubectl is.
+    List<String> before = members();
+    long told = rows.stream().count();
+    kubernetes.kubectl("delete", "pod/" + pod, "pvc/" + claim);
+    Kubernetes.await(
+        pod + " is replaced",
+        SETTLES,
+        () -> {
+          List<String> now = members();
+          return !now.contains(pod) && !before.containsAll(now);
+        });
+    awaitLossIsTold(told);
   }
 
   /// From now on a member that may come back is waited for a moment only, and losses may follow
@@ -257,30 +266,22 @@ final class TrialCluster implements AutoCloseable {
         nodes.add(node);
       }
     });
-    lose(
-        lost.getFirst(),
-        () -> {
-          nodes.forEach(kubernetes::powerOff);
-          nodes.forEach(node -> kubernetes.kubectl("delete", "node", node));
-        });
-    Kubernetes.await(lost + " are replaced", SETTLES, () -> Collections.disjoint(members(), lost));
+    long told = rows.stream().count();
+    nodes.forEach(kubernetes::powerOff);
+    nodes.forEach(node -> kubernetes.kubectl("delete", "node", node));
+    awaitLossIsTold(told);
+    // A member whose volume can follow it moves; another is replaced.
+    Kubernetes.await(
+        lost + " have left their nodes",
+        SETTLES,
+        () -> members().stream().map(this::nodeOf).noneMatch(nodes::contains));
   }
 
-  /// Does something that costs a member, and waits until another has its place.
-  private void lose(String pod, Runnable harm) {
-    // The operator may be done before kubectl is.
-    var before = new TreeSet<>(members());
-    harm.run();
+  private void awaitLossIsTold(long rowsBefore) {
     Kubernetes.await(
-        pod + " is replaced",
+        "the loss shows in kubectl get kvc -w",
         SETTLES,
-        () -> {
-          List<String> now = members();
-          return !now.contains(pod) && now.stream().anyMatch(each -> !before.contains(each));
-        });
-    assertThat(rows.stream().anyMatch(StatusRows.Row::tellsOfALoss))
-        .as("the loss of %s shows in kubectl get kvc -w: %s", pod, rows)
-        .isTrue();
+        () -> rows.stream().skip(rowsBefore).anyMatch(StatusRows.Row::tellsOfALoss));
   }
 
   /// Ends the clients and judges all they saw; what they were told is what every member has.
