@@ -152,9 +152,9 @@ public final class Kubelet implements AutoCloseable {
   }
 
   private void run(List<ObjectNode> pods, List<ObjectNode> nodes) {
-    Set<String> lost =
+    Set<String> living =
         nodes.stream()
-            .filter(Nodes::isLost)
+            .filter(node -> !Nodes.isLost(node))
             .map(node -> Json.text(node, "metadata", "name"))
             .collect(Collectors.toSet());
     var present = new HashSet<String>();
@@ -166,7 +166,7 @@ public final class Kubelet implements AutoCloseable {
       }
       present.add(uid);
       PodWorker worker = workers.computeIfAbsent(uid, _ -> PodWorker.start(site, pod));
-      worker.setLost(lost.contains(node));
+      worker.setLost(!living.contains(node));
       if (lost.contains(node)) {
         reportLost(pod);
       }
