@@ -20,6 +20,9 @@ public final class Labels {
   static final String TRUST = "kvorum.io/trust-hash";
   public static final String CLIENT_SCHEME = "kvorum.io/client-scheme";
 
+  /// On a Pod, followed by a plane: the version of the bundle that the operator waits for.
+  public static final String AWAITED_BUNDLE = "kvorum.io/awaited-bundle-";
+
   /// On a volume claim: how the member on it is dialled. It may still say http when the member has
   /// changed to https, never the other way round.
   public static final String PEER_SCHEME = "kvorum.io/peer-scheme";

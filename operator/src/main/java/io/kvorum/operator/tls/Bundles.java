@@ -3,7 +3,10 @@ package io.kvorum.operator.tls;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.crds.TlsPlaneSpec;
+import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.Plane;
 import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.pods.Refusal;
@@ -181,11 +184,33 @@ public final class Bundles {
           bundle == null
               ? new Rotation(source, "")
               : Rotation.next(bundle, source, new Handshakes(plane, staying));
+      if (!next.waiting().isEmpty() && next.bundle().equals(bundle)) {
+        staying.forEach(pod -> hurry(pod, next.bundle()));
+      }
       write(next.bundle());
       if (plane == Plane.CLIENT && spec.secretRef() == null && spec.issuerRef() == null) {
         keepApplication(next.bundle(), source);
       }
       return next.waiting();
+    }
+
+    /// A kubelet brings a changed Secret within 90 seconds, but at once when the Pod changes.
+    private void hurry(Pod pod, Certificates awaited) {
+      String key = Labels.AWAITED_BUNDLE + plane.text();
+      String version =
+          Integer.toHexString(Objects.hash(awaited.pem("ca.crt"), awaited.pem("tls.crt")));
+      if (version.equals(pod.getMetadata().getAnnotations().get(key))) {
+        return;
+      }
+      try {
+        client
+            .resource(pod)
+            .patch(
+                PatchContext.of(PatchType.JSON_MERGE),
+                "{\"metadata\":{\"annotations\":{\"%s\":\"%s\"}}}".formatted(key, version));
+      } catch (KubernetesClientException _) {
+        // The files arrive all the same, only later.
+      }
     }
 
     /// Applications take the same steps as members.

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /// The way of a bundle to the certificates of its source, one write at a time: members trust both
-/// authorities, then they get the new certificate, then the old authority goes. Kubelets take
+/// authorities, then they get the new certificate, then the old authority goes. A kubelet may take
 /// minutes to bring a write to the members, so each step waits for evidence that the one before has
 /// arrived.
 ///

@@ -134,6 +134,23 @@ final class BundlesTest {
   }
 
   @Test
+  void podThatIsWaitedFor_isChanged_soThatItsKubeletBringsTheFiles() {
+    keep("null", 0);
+    client.secrets().inNamespace("default").withName("demo-peer-ca").delete();
+    Pod slow = client.resource(pod()).create();
+    slow.setStatus(new PodStatusBuilder().withPodIP("127.255.255.254").build());
+    String key = Labels.AWAITED_BUNDLE + "peer";
+
+    new Bundles(client).keep(settings("null"), List.of(slow), now);
+    assertThat(client.resource(slow).get().getMetadata().getAnnotations())
+        .as("the kubelet must have seen the Secret first")
+        .doesNotContainKey(key);
+    new Bundles(client).keep(settings("null"), List.of(slow), now);
+
+    assertThat(client.resource(slow).get().getMetadata().getAnnotations()).containsKey(key);
+  }
+
+  @Test
   void secret_getsItsLabelsBack() {
     keep("null", 0);
     var bundle = client.secrets().inNamespace("default").withName(BUNDLE);

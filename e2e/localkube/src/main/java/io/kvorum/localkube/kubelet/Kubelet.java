@@ -152,11 +152,9 @@ public final class Kubelet implements AutoCloseable {
   }
 
   private void run(List<ObjectNode> pods, List<ObjectNode> nodes) {
-    Set<String> living =
+    Map<String, Boolean> lost =
         nodes.stream()
-            .filter(node -> !Nodes.isLost(node))
-            .map(node -> Json.text(node, "metadata", "name"))
-            .collect(Collectors.toSet());
+            .collect(Collectors.toMap(node -> Json.text(node, "metadata", "name"), Nodes::isLost));
     var present = new HashSet<String>();
     for (ObjectNode pod : pods) {
       String node = Json.text(pod, "spec", "nodeName");
@@ -166,8 +164,9 @@ public final class Kubelet implements AutoCloseable {
       }
       present.add(uid);
       PodWorker worker = workers.computeIfAbsent(uid, _ -> PodWorker.start(site, pod));
-      worker.setLost(!living.contains(node));
-      if (lost.contains(node)) {
+      // The processes of a deleted node end, too, but nobody says so in its Pods' status.
+      worker.setLost(lost.getOrDefault(node, true));
+      if (lost.getOrDefault(node, false)) {
         reportLost(pod);
       }
       worker.wake();

@@ -25,6 +25,7 @@ final class PodWorker {
   /// A look without being woken, for what nobody announces (a claim that gets bound late).
   private static final Duration IDLE_LOOK = Duration.ofSeconds(10);
 
+  private static final Duration SYNC = Duration.ofMinutes(1);
   private static final Duration RETRY = Duration.ofSeconds(1);
   private static final long DEFAULT_GRACE_SECONDS = 30;
 
@@ -49,6 +50,8 @@ final class PodWorker {
   private final Thread thread;
   private volatile boolean closing;
   private volatile boolean lost;
+  private String refreshedVersion = "";
+  private long refreshedAt;
 
   private PodWorker(Site site, ObjectNode pod) {
     this.site = site;
@@ -218,8 +221,15 @@ final class PodWorker {
     return wait;
   }
 
-  /// As with a real kubelet, a changed Secret or ConfigMap reaches the files after a while.
+  /// As with a real kubelet, a changed Secret or ConfigMap reaches the files within a minute, or
+  /// when the Pod changes.
   private void refreshVolumes(ObjectNode pod) {
+    String version = Json.text(pod, "metadata", "resourceVersion");
+    if (version.equals(refreshedVersion) && System.nanoTime() - refreshedAt < SYNC.toNanos()) {
+      return;
+    }
+    refreshedVersion = version;
+    refreshedAt = System.nanoTime();
     try {
       site.volumes().refresh(new CommandLine.Place(pod, address, Map.of(), site.cluster()));
     } catch (CommandLine.Missing _) {
