@@ -137,7 +137,7 @@ release_images() {
   "$root/kvorum" images --platform $platforms
   for image in store operator; do
     for platform in amd64 arm64; do
-      [[ $(tar -xOf "$root/target/images/$image-$platform.tar" index.json) == *"/$image:$version\""* ]] \
+      [[ $(tar --warning=no-unknown-keyword -xOf "$root/target/images/$image-$platform.tar" index.json) == *"/$image:$version\""* ]] \
         || fail "$image-$platform.tar is not the image of $version; build it from this commit"
       cp "$root/target/images/$image-$platform.tar" "$out/$image-$version-$platform.oci.tar"
     done
@@ -151,9 +151,9 @@ release_plugin() {
   for platform in amd64 arm64; do
     image=$work/operator-$platform plugin=$work/$platform/kubectl-kvorum
     mkdir -p "$image/files" "$plugin"
-    tar -xf "$out/operator-$version-$platform.oci.tar" -C "$image"
+    tar --warning=no-unknown-keyword -xf "$out/operator-$version-$platform.oci.tar" -C "$image"
     for blob in "$image"/blobs/sha256/*; do
-      ! gzip -t "$blob" 2>/dev/null || tar --no-same-owner -xzf "$blob" -C "$image/files"
+      ! gzip -t "$blob" 2>/dev/null || tar --warning=no-unknown-keyword --no-same-owner -xzf "$blob" -C "$image/files"
     done
     mv "$image"/files/opt/kvorum/{java,lib} "$plugin"
     sed -n '/^-cp$/{n;s,/opt/kvorum/,,g;p}' "$image/files/opt/kvorum/operator.args" >"$plugin/kubectl.classpath"
