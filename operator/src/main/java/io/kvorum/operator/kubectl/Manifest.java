@@ -73,10 +73,8 @@ record Manifest(ObjectNode object) {
       return json.convertValue(made, StoreCluster.class);
     }
     String last = live.getMetadata().getAnnotations().get(LAST_APPLIED);
-    JsonNode before =
-        last == null
-            ? json.convertValue(live, JsonNode.class)
-            : json.unmarshal(last, JsonNode.class);
+    // kubectl removes only what it has applied itself.
+    JsonNode before = json.unmarshal(last == null ? "{}" : last, JsonNode.class);
     ObjectNode patch = object.deepCopy().without(List.of("metadata", "status"));
     removeDropped(patch.withObjectProperty("spec"), before.path("spec"));
     return client

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -21,8 +22,12 @@ final class Redaction {
       Pattern.compile(
           "(?i)(?!.*(file|path|dir|cluster.token)$).*(pass|pwd|secret|token|key|credential|auth|private|dsn).*");
 
+  /// `NAME=VALUE` or `--flag VALUE`.
   private static final Pattern ASSIGNMENT =
-      Pattern.compile("(?<name>[\\w.-]+)=(?<value>\"[^\"]*\"|'[^']*'|[^\\s\"']+)");
+      Pattern.compile(
+          "(?<name>[\\w.-]+(?==)|(?<![\\w.-])-[\\w.-]+)(?<between>=| +(?!-))"
+              + "(?<value>\"[^\"]*\"|'[^']*'|[^\\s\"']+)");
+
   private static final Pattern URL_PASSWORD = Pattern.compile("://[^/\\s:@]*:(?<value>[^/\\s@]+)@");
 
   /// These hold a second copy of a spec as text, or are only noise.
@@ -38,19 +43,21 @@ final class Redaction {
   void hide(JsonNode tree) {
     if (tree instanceof ObjectNode object) {
       object.remove(LEFT_OUT);
-      if (object.path("value").isTextual() && isSecret(object.path("name").asText())) {
+      if (object.path("value").isTextual()
+          && isSecret(object.path("name").asText(), object.path("value").asText())) {
         object.put("value", hidden(object.path("value").asText()));
       }
       if (object.get("annotations") instanceof ObjectNode annotations) {
         annotations.properties().stream()
-            .filter(each -> isSecret(each.getKey()))
+            .filter(each -> isSecret(each.getKey(), each.getValue().asText()))
             .forEach(each -> each.setValue(TextNode.valueOf(hidden(each.getValue().asText()))));
       }
       object.properties().forEach(field -> field.setValue(withoutSecrets(field.getValue())));
     } else if (tree instanceof ArrayNode list) {
       for (int at = 0; at < list.size(); at++) {
         String before = list.path(at - 1).asText();
-        boolean isValueOfFlag = before.matches("-[\\w.-]+") && isSecret(before);
+        boolean isValueOfFlag =
+            before.matches("-[\\w.-]+") && isSecret(before, list.get(at).asText());
         list.set(
             at,
             isValueOfFlag && !list.get(at).asText().startsWith("-")
@@ -69,14 +76,18 @@ final class Redaction {
     String rest =
         ASSIGNMENT
             .matcher(text)
-            .replaceAll(found ->
-                Matcher.quoteReplacement(
-                    isSecret(found.group("name")) && !found.group("value").matches("true|false")
-                        ? found.group("name") + "=" + hidden(found.group("value"))
-                        : found.group()));
+            .replaceAll(found -> Matcher.quoteReplacement(withoutSecrets(found)));
     return URL_PASSWORD
         .matcher(rest)
         .replaceAll(found -> "://" + hidden(found.group("value")) + "@");
+  }
+
+  /// A harmless value may hold further assignments.
+  private String withoutSecrets(MatchResult assignment) {
+    String name = assignment.group("name");
+    String value = assignment.group("value");
+    boolean hides = isSecret(name, value) && !value.matches("true|false");
+    return name + assignment.group("between") + (hides ? hidden(value) : withoutSecrets(value));
   }
 
   /// The text without the secrets that any object had, and without those that show as such.
@@ -89,8 +100,10 @@ final class Redaction {
     return rest;
   }
 
-  private static boolean isSecret(String name) {
-    return SECRET_NAME.matcher(name).matches();
+  /// etcdctl takes a user as `NAME:PASSWORD`.
+  private static boolean isSecret(String name, String value) {
+    return SECRET_NAME.matcher(name).matches()
+        || (name.matches("(?i).*user|-u") && value.contains(":"));
   }
 
   private String hidden(String secret) {

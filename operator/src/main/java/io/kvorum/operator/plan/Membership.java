@@ -28,7 +28,24 @@ final class Membership {
         count(s)
             + (victim.well() ? "" : "; " + s.verdict(victim).why())
             + (isLeaving(s, victim) ? "; " + whyLeaving(s, victim) : "");
-    return Optional.of(remove(s, victim, reason));
+    if (!victim.well() || !s.isToBeReplaced(victim)) {
+      return Optional.of(remove(s, victim, reason));
+    }
+    return settle(s).or(() -> Optional.of(removeOnRequest(s, victim, reason)));
+  }
+
+  /// The cluster remembers the replacement, because the request may be deleted before the old
+  /// volume's fate is decided.
+  private static Step removeOnRequest(Situation s, Seat victim, String reason) {
+    if (s.wasReplaced(victim.name())) {
+      return remove(s, victim, reason);
+    }
+    Instant now = s.observed().now();
+    return new Step.SaveLatches(
+        s.latches()
+            .replacing(new Latches.Replacement(victim.name(), now, whyLeaving(s, victim)))
+            .begin(Kind.REMOVE_MEMBER, victim.name(), now, reason),
+        Kind.REMOVE_MEMBER.text() + " begins: " + reason);
   }
 
   private static String whyLeaving(Situation s, Seat seat) {
@@ -168,6 +185,7 @@ final class Membership {
         && failed.member().pod() instanceof PodState.Present pod
         && pod.node() == PodState.NodeState.READY
         && pod.life() == PodState.Life.RUNNING
+        && !pod.ready()
         && !pod.terminating();
   }
 

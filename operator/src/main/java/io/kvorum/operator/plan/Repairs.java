@@ -155,7 +155,15 @@ final class Repairs {
         initialCluster(s, member),
         s.schemeOf(member),
         votes ? PodState.Role.VOTER : PodState.Role.LEARNER,
+        votes ? "" : predecessor(s, member),
         reason);
+  }
+
+  private static String predecessor(Situation s, Member joining) {
+    Latches.Replacement latest = s.latches().lastReplacement();
+    return latest != null && s.operationIs(Latches.Kind.REPLACE_MEMBER, joining.name())
+        ? latest.member()
+        : s.leaving().map(Seat::name).orElse("");
   }
 
   private static List<InitialMember> initialCluster(Situation s, Member starting) {

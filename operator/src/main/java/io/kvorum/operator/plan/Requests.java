@@ -99,10 +99,7 @@ final class Requests {
         switch (request.type()) {
           case MOVE_LEADER -> seat.well() ? "" : seat.name() + " is not healthy and cannot lead";
           case REPLACE_MEMBER ->
-              !seat.well() || unwell.isEmpty()
-                  ? ""
-                  : "%s is healthy and %s is not; mend or replace that first"
-                      .formatted(seat.name(), unwell.getFirst().name());
+              !seat.well() || unwell.isEmpty() ? "" : healthyAndNot(seat.name(), unwell.getFirst());
         };
     return obstacle.isEmpty()
         ? running(request, seat.name(), seat.listed().id())
@@ -133,9 +130,13 @@ final class Requests {
   }
 
   /// It ends when the old member is cleared away, for the fate of its volume depends on the
-  /// request.
+  /// request. The replacement of a healthy member gives way to the repair of another.
   private static Progress followReplacement(Situation s, Request request) {
     Progress now = request.progress();
+    Optional<Seat> down = s.voters().stream().filter(voter -> isDownForLong(s, voter)).findFirst();
+    if (down.isPresent() && s.requested(request.type()).filter(Seat::well).isPresent()) {
+      return failed(request, "MemberUnhealthy", healthyAndNot(now.member(), down.get()));
+    }
     boolean done =
         s.listKnown()
             && s.seats().stream().noneMatch(seat -> seat.listed().id().equals(now.memberId()))
@@ -148,6 +149,18 @@ final class Requests {
             "Succeeded",
             "%s has left; the voters are %s".formatted(now.member(), names(s.ownVoters())))
         : running(request, now.member(), now.memberId());
+  }
+
+  private static boolean isDownForLong(Situation s, Seat voter) {
+    MemberRecord.Outage outage = voter.member() == null ? null : voter.member().record().outage();
+    return !voter.well()
+        && outage != null
+        && s.observed().now().isAfter(outage.since().plus(WAIT_LIMIT));
+  }
+
+  private static String healthyAndNot(String healthy, Seat other) {
+    return "%s is healthy and %s is not; mend or replace that first"
+        .formatted(healthy, other.name());
   }
 
   /// The step that moves the lead as the running request asks.

@@ -76,14 +76,28 @@ public sealed interface Step {
     }
   }
 
+  /// `predecessor` is the member whose place a new one takes; empty if there is none.
   record CreatePod(
       String member,
       StartsAs startsAs,
       List<InitialMember> initialCluster,
       Scheme peerScheme,
       PodState.Role role,
+      String predecessor,
       String reason)
-      implements Step {}
+      implements Step {
+
+    /// A Pod that takes nobody's place.
+    public CreatePod(
+        String member,
+        StartsAs startsAs,
+        List<InitialMember> initialCluster,
+        Scheme peerScheme,
+        PodState.Role role,
+        String reason) {
+      this(member, startsAs, initialCluster, peerScheme, role, "", reason);
+    }
+  }
 
   /// `withVolume`: its volume claim is being deleted, or may be, and goes with the Pod. If not, the
   /// Pod is deleted only while that is still so.

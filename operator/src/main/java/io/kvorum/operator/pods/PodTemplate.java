@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.api.model.ContainerBuilder;
 import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.EnvVarBuilder;
 import io.fabric8.kubernetes.api.model.KeyToPath;
+import io.fabric8.kubernetes.api.model.LabelSelectorRequirement;
 import io.fabric8.kubernetes.api.model.LocalObjectReference;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
@@ -166,7 +167,27 @@ public final class PodTemplate {
   private Pod build(Step.CreatePod step, String hash) {
     Pod pod = own(step, hash);
     pod.setSpec(PodPatch.of(pod.getSpec(), settings.podTemplate().spec()).spec());
+    if (!step.predecessor().isEmpty()) {
+      pod.getSpec()
+          .setTopologySpreadConstraints(
+              pod.getSpec().getTopologySpreadConstraints().stream()
+                  .map(spread -> without(step.predecessor(), spread))
+                  .toList());
+    }
     return pod;
+  }
+
+  /// A member that is about to leave does not count, so that its successor fills its zone.
+  private static TopologySpreadConstraint without(String member, TopologySpreadConstraint spread) {
+    return spread.getLabelSelector() == null
+        ? spread
+        : spread
+            .edit()
+            .editLabelSelector()
+            .addToMatchExpressions(
+                new LabelSelectorRequirement(Labels.MEMBER, "NotIn", List.of(member)))
+            .endLabelSelector()
+            .build();
   }
 
   private Pod own(Step.CreatePod step, String hash) {
@@ -471,16 +492,14 @@ public final class PodTemplate {
   }
 
   /// OpenShift gives each namespace IDs of its own, and refuses a Pod that names others. Elsewhere
-  /// a new volume is root's, and becomes writable by `fsGroup`. The user is left to the image,
-  /// unless an image may say root: upstream etcd's does, and so may a sidecar's.
+  /// the Pod names them: an image may say root, and the next image must read what this one wrote.
   private PodSecurityContext securityContext() {
-    Long group = settings.openShift() ? null : NOT_ROOT;
-    Long user = settings.upstreamEtcd() || settings.podTemplate().spec() != null ? group : null;
+    Long user = settings.openShift() ? null : NOT_ROOT;
     return new PodSecurityContextBuilder()
         .withRunAsNonRoot(true)
         .withRunAsUser(user)
         .withRunAsGroup(user)
-        .withFsGroup(group)
+        .withFsGroup(user)
         .withFsGroupChangePolicy("OnRootMismatch")
         .withNewSeccompProfile()
         .withType("RuntimeDefault")

@@ -26,9 +26,12 @@ final class RedactionTest {
                   - {name: S3_SECRET_ACCESS_KEY, value: hush-variable}
                   - {name: db_password, value: hush}
                   - {name: DATABASE, value: "postgres://app:hush-url@db/x"}
+                  - {name: ETCDCTL_USER, value: "root:hush-user"}
+                  - {name: OPTS, value: "A=-Ddb.password=hush-inner --url=https://h/?token=hush-query"}
+                  - {name: SCRIPT, value: "etcdctl --password hush-word --user root:hush-login -u a:hush-u get x"}
                   - {name: ETCD_LOG_LEVEL, value: debug}
                   - {name: TOKEN, valueFrom: {secretKeyRef: {name: mine, key: token}}}
-                args: [--password=hush-flag, --token, hush-next, --key-file=/tls.key, --client-cert-auth=true]
+                args: ["--user=root:hush-1", --user, "root:hush-2", --password=hush-flag, --token, hush-next, --key-file=/tls.key, --client-cert-auth=true]
                 command: [sh, -c, "API_KEY='hush in quotes' agent"]
                 """);
     var redaction = new Redaction();

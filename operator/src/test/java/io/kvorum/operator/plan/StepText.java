@@ -25,14 +25,15 @@ final class StepText {
       case Step.GrowVolume s -> "GrowVolume " + s.member() + " to " + s.bytes();
       case Step.DeleteVolume s -> "DeleteVolume " + s.member();
       case Step.CreatePod s ->
-          "CreatePod %s %s %s [%s]"
+          "CreatePod %s %s %s [%s]%s"
               .formatted(
                   s.member(),
                   s.role().text(),
                   s.startsAs() == Step.StartsAs.EXISTING ? "existing" : "as-told",
                   s.initialCluster().stream()
                       .map(i -> i.name() + "=" + i.peerUrl().replaceFirst("://.*", ""))
-                      .collect(Collectors.joining(" ")));
+                      .collect(Collectors.joining(" ")),
+                  s.predecessor().isEmpty() ? "" : " for " + s.predecessor());
       case Step.DeletePod s -> "DeletePod " + s.member();
       case Step.LabelPod s -> "LabelPod " + s.member() + " " + s.role().text();
       case Step.AddLearner s -> "AddLearner " + s.member();

@@ -67,7 +67,7 @@ final class PodTemplateTest {
 
   @ParameterizedTest
   @CsvSource({
-    "false, ghcr.io/kvorum/store,     , 65532",
+    "false, ghcr.io/kvorum/store, 65532, 65532",
     "false, quay.io/coreos/etcd, 65532, 65532",
     "true,  ghcr.io/kvorum/store,     ,",
     "true,  quay.io/coreos/etcd,      ,"
@@ -85,10 +85,24 @@ final class PodTemplateTest {
   }
 
   @Test
-  void sidecarWhoseImageSaysRoot_getsAUser() {
-    String spec = "{version: '1', podTemplate: {spec: {containers: [{name: a, image: busybox}]}}}";
-    Pod pod = podOfAnEarlierOperator(cluster(1, spec, "{}"));
-    assertThat(pod.getSpec().getSecurityContext().getRunAsUser()).isEqualTo(65532);
+  void successor_isSpreadAsIfItsPredecessorHadLeft() {
+    var step =
+        new Step.CreatePod(
+            "demo-4",
+            Step.StartsAs.EXISTING,
+            List.of(),
+            Scheme.HTTPS,
+            PodState.Role.LEARNER,
+            "demo-2",
+            "");
+    Settings settings = cluster(1, "{version: '1'}", "{}");
+
+    Pod pod = PodTemplate.pod(settings, step);
+
+    assertThat(Serialization.asJson(pod.getSpec().getTopologySpreadConstraints()))
+        .contains("{\"key\":\"kvorum.io/member\",\"operator\":\"NotIn\",\"values\":[\"demo-2\"]}");
+    assertThat(PodTemplate.identity(settings, pod))
+        .isEqualTo(settings.desired().templates().of(Scheme.HTTPS));
   }
 
   @Test
