@@ -3,15 +3,14 @@ package io.kvorum.operator;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.fabric8.kubernetes.client.jdkhttp.JdkHttpClientFactory;
 import io.javaoperatorsdk.operator.Operator;
 import io.javaoperatorsdk.operator.OperatorException;
 import io.javaoperatorsdk.operator.api.config.ConfigurationServiceOverrider;
 import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
 import io.javaoperatorsdk.operator.processing.event.rate.LinearRateLimiter;
 import io.javaoperatorsdk.operator.processing.retry.GenericRetry;
+import io.kvorum.operator.client.Clients;
 import io.kvorum.operator.metrics.OperatorMetrics;
 import io.kvorum.operator.store.Stores;
 import java.io.IOException;
@@ -128,10 +127,7 @@ public final class Main {
 
   private static KubernetesClient client() {
     Config config = new ConfigBuilder().withRequestRetryBackoffLimit(CLIENT_RETRIES).build();
-    return new KubernetesClientBuilder()
-        .withConfig(config)
-        .withHttpClientFactory(new JdkHttpClientFactory())
-        .build();
+    return Clients.of(config);
   }
 
   private static void configure(

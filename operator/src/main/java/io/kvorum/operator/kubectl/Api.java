@@ -4,11 +4,10 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.NamedContext;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.fabric8.kubernetes.client.jdkhttp.JdkHttpClientFactory;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
+import io.kvorum.operator.client.Clients;
 import io.kvorum.operator.observe.OperationText;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.Refusal;
@@ -55,11 +54,7 @@ final class Api implements AutoCloseable {
       // Somebody waits for the answer, and can ask again.
       config.setRequestRetryBackoffLimit(0);
       config.setUserAgent("kubectl-kvorum/" + Main.version());
-      client =
-          new KubernetesClientBuilder()
-              .withConfig(config)
-              .withHttpClientFactory(new JdkHttpClientFactory())
-              .build();
+      client = Clients.of(config);
     }
     return client;
   }
