@@ -36,7 +36,8 @@ train() {
   printf 'kvorum: preparing fast starts: a cluster at work\n' >&2
   trainee 1 "${learning_flags[@]}" -XX:AOTCacheOutput="$folder/node.aot" -Dkvorum.jvm-ends=true
   trainee 2 -XX:TieredStopAtLevel=1
-  (await 600 trainee_serves 1 && await 600 trainee_serves 2 && "$work") </dev/null >"$folder/log" 2>&1 &
+  # On a busy machine a request may fail. It has taught the same.
+  (await 600 trainee_serves 1 && await 600 trainee_serves 2 && { "$work" || :; }) </dev/null >"$folder/log" 2>&1 &
   pids+=($!)
   timeout 900 sleep infinity </dev/null >/dev/null 2>&1 9>&- &
   pids+=($!)

@@ -46,6 +46,11 @@ final class Debian {
 
   /// Packages stay in `downloads` for later runs.
   Debian(String mirror, Platform platform, Path downloads) {
+    if (!mirror.matches("(https|file):.*")) {
+      throw new Failure(
+          "--mirror %s: anybody on the way could change its packages; use an https: or file: URL"
+              .formatted(mirror));
+    }
     this.mirror = mirror.replaceFirst("/+$", "");
     this.platform = platform;
     this.downloads = downloads;

@@ -66,6 +66,12 @@ final class DebianTest {
         .hasMessageContainingAll("debian/dists/trixie/main/binary-arm64/Packages.xz", "--mirror");
   }
 
+  @Test
+  void mirrorWithoutTls_isRefused() {
+    assertThatThrownBy(() -> new Debian("http://deb.debian.org", Platform.ARM64, folder))
+        .hasMessageContaining("use an https:");
+  }
+
   private Path unpacked(String name) throws IOException {
     Path root = folder.resolve(name);
     new Debian(folder.toUri().toString(), Platform.ARM64, folder.resolve("downloads"))

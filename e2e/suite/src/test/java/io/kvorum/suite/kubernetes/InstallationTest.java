@@ -120,7 +120,13 @@ final class InstallationTest {
   private static Path ofOperator(LocalKubernetes kubernetes, Path kubeconfig) throws IOException {
     String admin =
         Chart.objects(Files.readString(kubeconfig)).getFirst().findValue("token").asText();
-    String token = kubernetes.kubectl("create", "token", "kvorum-operator", SYSTEM).strip();
+    // Debian's kubectl has no `create token` yet.
+    String path = "/api/v1/namespaces/kvorum-system/serviceaccounts/kvorum-operator/token";
+    String request =
+        "{\"apiVersion\":\"authentication.k8s.io/v1\",\"kind\":\"TokenRequest\",\"spec\":{}}";
+    String answer =
+        Kubernetes.mustSucceed(kubernetes.launch("create", "--raw", path, "-f", "-"), request);
+    String token = Chart.objects(answer).getFirst().at("/status/token").asText();
     return Files.writeString(
         Files.createTempFile(kubeconfig.getParent(), "operator", ".kubeconfig"),
         Files.readString(kubeconfig).replace(admin, token));

@@ -74,6 +74,8 @@ final class RealKubernetes extends Kubernetes {
     applyAnywhere(manifests.replace(PUBLISHED_IMAGES, IMAGES));
     applyAnywhere(FAULTS.formatted(faults));
     kubectl("create", "namespace", namespace);
+    // An operator from an earlier run has another image of the same name.
+    kubectl("rollout", "restart", "-n", OPERATOR_NAMESPACE, "deploy/kvorum-operator");
     kubectl("rollout", "status", "-n", OPERATOR_NAMESPACE, "deploy/kvorum-operator");
     // No Pod is admitted before it.
     await(

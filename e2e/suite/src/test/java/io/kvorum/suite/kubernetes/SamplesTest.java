@@ -20,13 +20,7 @@ final class SamplesTest {
 
     String accepted =
         kubernetes.kubectl(
-            "apply",
-            "--dry-run=server",
-            "--validate=strict",
-            "-o",
-            "name",
-            "-f",
-            samples.toString());
+            "apply", "--dry-run=server", "--validate=true", "-o", "name", "-f", samples.toString());
 
     try (Stream<Path> files = Files.list(samples)) {
       assertThat(accepted.lines()).hasSameSizeAs(files.toList());

@@ -20,7 +20,7 @@ final class UpstreamEtcdTest {
       apiVersion: kvorum.io/v1alpha1
       kind: StoreCluster
       metadata:
-        name: upstream
+        name: stock
       spec:
         replicas: 1
         version: v3.4.23
@@ -33,15 +33,15 @@ final class UpstreamEtcdTest {
 
   @AfterEach
   void deleteClusters(Kubernetes kubernetes) {
-    kubernetes.kubectl("delete", "kvc", "upstream", "--ignore-not-found");
+    kubernetes.kubectl("delete", "kvc", "stock", "--ignore-not-found");
   }
 
   @Test
   void upstreamCluster_underLoad_isFormedScaledAndHealed(Kubernetes kubernetes) throws Exception {
     kubernetes.needsUpstreamEtcd();
-    try (var cluster = new TrialCluster(kubernetes, "upstream", 1, MANIFEST)) {
+    try (var cluster = new TrialCluster(kubernetes, "stock", 1, MANIFEST)) {
       cluster.act("scale 1 to 3", 3, () -> cluster.scale(3));
-      assertThat(cluster.members()).containsExactly("upstream-1", "upstream-2", "upstream-3");
+      assertThat(cluster.members()).containsExactly("stock-1", "stock-2", "stock-3");
       cluster.act("kill -9 the leader", 3, () -> cluster.killProcess(cluster.leader()));
       cluster.act("delete Pod and volume", 3, () -> cluster.deletePodAndVolume(cluster.follower()));
       cluster.act("scale 3 to 1", 1, () -> cluster.scale(1));
