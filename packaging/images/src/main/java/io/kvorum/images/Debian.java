@@ -45,7 +45,7 @@ final class Debian {
   private final Map<String, Listing> listings = new HashMap<>();
 
   /// Packages stay in `downloads` for later runs.
-  Debian(String mirror, Platform platform, Path downloads) {
+  Debian(String mirror, Platform platform, Path downloads) throws Failure {
     if (!mirror.matches("(https|file):.*")) {
       throw new Failure(
           "--mirror %s: anybody on the way could change its packages; use an https: or file: URL"
