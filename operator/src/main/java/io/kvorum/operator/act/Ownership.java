@@ -62,9 +62,14 @@ public final class Ownership {
   }
 
   /// Lets a cluster that is being deleted go, with its volumes or without, as the spec says by now.
-  /// No volume gets an owner when the cluster's objects are to outlive it.
+  /// No volume gets an owner when the cluster's objects are to outlive it. It decides once: a cache
+  /// may still show the cluster after it was let go.
   public void letGo(Settings settings) {
-    boolean go = !settings.keepsVolumesOfDeletedCluster() && takesItsObjectsAlong(settings);
+    StoreCluster there = cluster(settings);
+    if (there == null || !there.hasFinalizer(Labels.FINALIZER)) {
+      return;
+    }
+    boolean go = !settings.keepsVolumesOfDeletedCluster() && takesItsObjectsAlong(settings, there);
     volumes(settings)
         .filter(volume -> ClusterObjects.isOwned(settings, volume) != go)
         .forEach(volume -> claim(settings, volume, go));
@@ -82,9 +87,8 @@ public final class Ownership {
   /// Whoever deletes a cluster and orphans its objects has Kubernetes take the owners away, under a
   /// finalizer for that time. After it they are there without an owner; after a deletion in the
   /// foreground they are gone.
-  private boolean takesItsObjectsAlong(Settings settings) {
-    StoreCluster there = cluster(settings);
-    if (there == null || there.hasFinalizer(ORPHANS)) {
+  private boolean takesItsObjectsAlong(Settings settings, StoreCluster there) {
+    if (there.hasFinalizer(ORPHANS)) {
       return false;
     }
     return TYPES.stream()

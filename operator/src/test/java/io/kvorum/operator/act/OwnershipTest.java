@@ -105,6 +105,22 @@ final class OwnershipTest {
   }
 
   @Test
+  void volumesStillGo_whenAStaleCacheShowsTheDeletionAgain() {
+    create(cluster("Delete"));
+    var ownership = new Ownership(client, _ -> {});
+    ownership.letGo(cluster("Delete"));
+    var gone = client.resources(StoreCluster.class).inNamespace("default").withName("demo");
+    StoreCluster last = gone.get();
+    last.getMetadata().setFinalizers(List.of());
+    client.resource(last).update();
+    gone.delete();
+
+    ownership.letGo(cluster("Delete"));
+
+    assertThat(owned()).containsExactlyInAnyOrder("demo-1", "demo-2");
+  }
+
+  @Test
   void volumesGo_whenThePolicyWasChangedToDeleteAMomentBefore() {
     create(cluster("Retain"));
     client.resource(record()).create();

@@ -1,7 +1,5 @@
 package io.kvorum.suite.packaging;
 
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.testkit.Program;
@@ -36,13 +34,6 @@ final class Container implements AutoCloseable {
     this.folder = folder;
     Files.createDirectory(volume());
     Files.setPosixFilePermissions(volume(), PosixFilePermissions.fromString("rwxrwxr-x"));
-    // Root in a container of its own may lack the privileges. No program mends that.
-    assumeFalse(
-        launch("", "--version")
-            .run(Duration.ofMinutes(2))
-            .errors()
-            .matches("(?si).*runc.*(operation not permitted|read-only file system).*"),
-        "this machine does not let runc make namespaces and control groups");
   }
 
   Path volume() {
