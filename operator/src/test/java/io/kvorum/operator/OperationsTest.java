@@ -69,9 +69,12 @@ final class OperationsTest {
   }
 
   private Resource<StoreOperation> create(String name, String spec) {
-    String text = "metadata: {name: %s, namespace: default}\nspec: {type: MoveLeader, %s}";
     Resource<StoreOperation> operation =
-        client.resource(Serialization.unmarshal(text.formatted(name, spec), StoreOperation.class));
+        client.resource(
+            Serialization.unmarshal(
+                "metadata: {name: %s, namespace: default}\nspec: {type: MoveLeader, %s}"
+                    .formatted(name, spec),
+                StoreOperation.class));
     operation.create();
     return operation;
   }

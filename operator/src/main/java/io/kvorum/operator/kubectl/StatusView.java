@@ -155,8 +155,9 @@ public record StatusView(
 
   /// The condition, if it has this status.
   static Optional<Condition> holds(@Nullable StoreClusterStatus status, String type, String value) {
-    return Stream.ofNullable(status == null ? null : status.conditions())
-        .flatMap(List::stream)
+    return Objects.requireNonNullElse(
+            status == null ? null : status.conditions(), List.<Condition>of())
+        .stream()
         .filter(each -> type.equals(each.getType()) && value.equals(each.getStatus()))
         .findFirst();
   }

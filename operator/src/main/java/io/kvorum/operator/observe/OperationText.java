@@ -112,7 +112,8 @@ public final class OperationText {
   }
 
   private static Optional<Condition> ready(StoreOperationStatus status) {
-    return Stream.ofNullable(status.conditions()).flatMap(List::stream).findFirst();
+    return Objects.requireNonNullElse(status.conditions(), List.<Condition>of()).stream()
+        .findFirst();
   }
 
   private static String text(@Nullable String field) {

@@ -149,7 +149,7 @@ final class Records {
   }
 
   private static boolean keepsVolume(Situation s, Member member) {
-    return s.wasReplaced(member.name()) || s.isAskedToLeave(member.name())
+    return (s.wasReplaced(member.name()) || s.isAskedToLeave(member.name()))
         ? s.desired().retention().keepOnReplace()
         : s.desired().retention().keepOnScaleDown();
   }

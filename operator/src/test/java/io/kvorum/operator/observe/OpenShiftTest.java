@@ -23,10 +23,15 @@ final class OpenShiftTest {
   @ParameterizedTest
   @CsvSource({"security.openshift.io, true", "route.openshift.io, false"})
   void answer_isKept_butAFailureIsNot(String group, boolean here) {
-    String list =
-        "{\"kind\":\"APIGroupList\",\"apiVersion\":\"v1\",\"groups\":[{\"name\":\"%s\"}]}";
     server.expect().withPath("/apis").andReturn(403, "").once();
-    server.expect().withPath("/apis").andReturn(200, list.formatted(group)).once();
+    server
+        .expect()
+        .withPath("/apis")
+        .andReturn(
+            200,
+            "{\"kind\":\"APIGroupList\",\"apiVersion\":\"v1\",\"groups\":[{\"name\":\"%s\"}]}"
+                .formatted(group))
+        .once();
     server.expect().withPath("/apis").andReturn(403, "").always();
 
     var openShift = new OpenShift(client);

@@ -45,8 +45,13 @@ final class PodPolicyTest {
     "busybox:5000/evil, false"
   })
   void image_isAllowedByPrefixRepositoryOrWholeName(String image, boolean allowed) {
-    String sidecar = "podTemplate: {spec: {containers: [{name: agent, image: '%s'}]}}";
-    assertThat(PodTemplate.fault(settings(FEW_IMAGES, sidecar.formatted(image))).isEmpty())
+    assertThat(
+            PodTemplate.fault(
+                    settings(
+                        FEW_IMAGES,
+                        "podTemplate: {spec: {containers: [{name: agent, image: '%s'}]}}"
+                            .formatted(image)))
+                .isEmpty())
         .isEqualTo(allowed);
   }
 

@@ -102,14 +102,13 @@ final class Registry {
     BlobDescriptor pushed = Digests.computeDigest(manifest);
     client.pushManifest(manifest, pushed.getDigest().toString());
     // Jib reads such an entry, but has no public way to make one.
-    String entry =
+    return JsonTemplateMapper.readJson(
         """
         {"mediaType": "%s", "size": %s, "digest": "%s",
          "platform": {"os": "linux", "architecture": "%s"}}
-        """;
-    return JsonTemplateMapper.readJson(
-        entry.formatted(
-            manifest.getManifestMediaType(), pushed.getSize(), pushed.getDigest(), platform),
+        """
+            .formatted(
+                manifest.getManifestMediaType(), pushed.getSize(), pushed.getDigest(), platform),
         OciIndexTemplate.ManifestDescriptorTemplate.class);
   }
 

@@ -30,34 +30,6 @@ final class RealKubernetes extends Kubernetes {
 
   private static final String POWER_ON = System.getProperty("suite.power-on", "");
 
-  private static final String FAULTS =
-      """
-      apiVersion: v1
-      kind: Namespace
-      metadata: {name: %1$s, labels: {pod-security.kubernetes.io/enforce: privileged}}
-      ---
-      apiVersion: apps/v1
-      kind: DaemonSet
-      metadata: {name: faults, namespace: %1$s}
-      spec:
-        selector: {matchLabels: {app: faults}}
-        template:
-          metadata: {labels: {app: faults}}
-          spec:
-            hostPID: true
-            terminationGracePeriodSeconds: 0
-            containers:
-              - name: shell
-                image: busybox:1.37
-                command: [sleep, infinity]
-                securityContext: {privileged: true}
-      """;
-
-  /// Runs a command for each process `$p` of the container `$1`. Runtimes name a container's
-  /// control group after its ID.
-  private static final String FOR_PROCESSES =
-      "for f in $(grep -sl \"$1\" /proc/[0-9]*/cgroup); do p=${f#/proc/}; p=${p%%/*}; %s; done";
-
   private final String namespace = PREFIX + UUID.randomUUID().toString().substring(0, 8);
   private final String faults = namespace + "-faults";
   private final KubernetesClient client;
@@ -72,7 +44,7 @@ final class RealKubernetes extends Kubernetes {
     client = new KubernetesClientBuilder().withConfig(config).build();
     String manifests = kubectl("kustomize", ProjectRoot.find().resolve("manifests").toString());
     applyAnywhere(manifests.replace(PUBLISHED_IMAGES, IMAGES));
-    applyAnywhere(FAULTS.formatted(faults));
+    startShells();
     kubectl("create", "namespace", namespace);
     // An operator from an earlier run has another image of the same name.
     kubectl("rollout", "restart", "-n", OPERATOR_NAMESPACE, "deploy/kvorum-operator");
@@ -82,6 +54,32 @@ final class RealKubernetes extends Kubernetes {
         "the namespace has its service account",
         COMMAND_BOUND,
         () -> tryKubectl("", "get", "serviceaccount", "default").exitCode() == 0);
+  }
+
+  private void startShells() {
+    applyAnywhere(
+        """
+        apiVersion: v1
+        kind: Namespace
+        metadata: {name: %1$s, labels: {pod-security.kubernetes.io/enforce: privileged}}
+        ---
+        apiVersion: apps/v1
+        kind: DaemonSet
+        metadata: {name: faults, namespace: %1$s}
+        spec:
+          selector: {matchLabels: {app: faults}}
+          template:
+            metadata: {labels: {app: faults}}
+            spec:
+              hostPID: true
+              terminationGracePeriodSeconds: 0
+              containers:
+                - name: shell
+                  image: busybox:1.37
+                  command: [sleep, infinity]
+                  securityContext: {privileged: true}
+        """
+            .formatted(faults));
   }
 
   /// The tests replace the operator and drain nodes.
@@ -143,6 +141,8 @@ final class RealKubernetes extends Kubernetes {
     forProcesses(container, "rm -rf /proc/$p/root/var/lib/kvorum/data");
   }
 
+  /// Runs a command for each process `$p` of the container. Runtimes name a container's control
+  /// group after its ID.
   private void forProcesses(Container container, String command) {
     if (container.id().isEmpty()) {
       return;
@@ -151,7 +151,9 @@ final class RealKubernetes extends Kubernetes {
         "a shell runs on " + container.node(),
         TrialCluster.SETTLES,
         () -> !shellOn(container.node()).isEmpty());
-    String script = FOR_PROCESSES.formatted(command);
+    String script =
+        "for f in $(grep -sl \"$1\" /proc/[0-9]*/cgroup); do p=${f#/proc/}; p=${p%%/*}; %s; done"
+            .formatted(command);
     kubectl(
         "exec",
         "-n",

@@ -25,18 +25,6 @@ public final class Prometheus implements AutoCloseable {
   private static final int PORT = 9090;
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  private static final String CONFIGURATION =
-      """
-      global: {scrape_interval: 2s, evaluation_interval: 2s}
-      rule_files: ['%s']
-      scrape_configs:
-        - job_name: operator
-          honor_labels: true
-          file_sd_configs: [{files: [operator.json], refresh_interval: 1s}]
-        - job_name: members
-          file_sd_configs: [{files: [members.json], refresh_interval: 1s}]
-      """;
-
   /// Addresses to scrape, and the labels that a PodMonitor gives their series.
   public record Target(List<String> targets, Map<String, String> labels) {}
 
@@ -48,7 +36,19 @@ public final class Prometheus implements AutoCloseable {
   /// Starts it with one target, whose own labels it honours.
   public Prometheus(Path folder, Target operator) throws IOException {
     this.folder = folder;
-    Files.writeString(folder.resolve("prometheus.yaml"), CONFIGURATION.formatted(Alert.FILE));
+    Files.writeString(
+        folder.resolve("prometheus.yaml"),
+        """
+        global: {scrape_interval: 2s, evaluation_interval: 2s}
+        rule_files: ['%s']
+        scrape_configs:
+          - job_name: operator
+            honor_labels: true
+            file_sd_configs: [{files: [operator.json], refresh_interval: 1s}]
+          - job_name: members
+            file_sd_configs: [{files: [members.json], refresh_interval: 1s}]
+        """
+            .formatted(Alert.FILE));
     write("operator.json", List.of(operator));
     program =
         Program.command("prometheus", "--config.file=prometheus.yaml", "--storage.tsdb.path=data")

@@ -46,7 +46,8 @@ final class Container implements AutoCloseable {
     words.addAll(List.of(arguments));
     List<String> environment = texts(image.configuration().at("/config/Env"));
     environment.add("JAVA_TOOL_OPTIONS=" + javaOptions);
-    String bundle =
+    Files.writeString(
+        folder.resolve("config.json"),
         """
         {"ociVersion": "1.0.2",
          "root": {"path": "%s", "readonly": true},
@@ -57,16 +58,14 @@ final class Container implements AutoCloseable {
            {"destination": "/dev", "type": "tmpfs", "source": "tmpfs", "options": ["mode=755"]},
            {"destination": "/data", "source": "%s", "options": ["bind", "noexec"]}],
          "linux": {"namespaces": [{"type": "pid"}, {"type": "mount"}]}}
-        """;
-    Files.writeString(
-        folder.resolve("config.json"),
-        bundle.formatted(
-            image.root(),
-            USER,
-            image.configuration().at("/config/WorkingDir"),
-            JSON.writeValueAsString(words),
-            JSON.writeValueAsString(environment),
-            volume()));
+        """
+            .formatted(
+                image.root(),
+                USER,
+                image.configuration().at("/config/WorkingDir"),
+                JSON.writeValueAsString(words),
+                JSON.writeValueAsString(environment),
+                volume()));
     return runc("run", "--bundle", folder.toString(), name);
   }
 
