@@ -1,6 +1,5 @@
 package io.kvorum.node.server;
 
-import io.kvorum.node.core.kv.Kv;
 import io.kvorum.node.server.config.AuthSettings;
 import io.kvorum.node.server.tls.AcceptingTls;
 import java.net.InetSocketAddress;
@@ -137,15 +136,7 @@ public record MemberConfig(
       boolean strictReconfiguration,
       int catchUpEntries,
       Retention retention,
-      int maxFeatureLevel) {
-
-    /// The level that the member publishes. The cluster rises to the lowest of its members'.
-    int offeredFeatureLevel() {
-      return maxFeatureLevel == 0
-          ? Kv.MAX_FEATURE_LEVEL
-          : Math.min(maxFeatureLevel, Kv.MAX_FEATURE_LEVEL);
-    }
-  }
+      int maxFeatureLevel) {}
 
   /// When a member compares its state with those of the others.
   ///

@@ -5,6 +5,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.kvorum.node.core.kv.Compaction;
+import io.kvorum.node.core.kv.Kv;
 import io.kvorum.node.core.kv.View;
 import io.kvorum.node.core.lease.LeaseSettings;
 import io.kvorum.node.core.lease.Lessor;
@@ -397,7 +398,7 @@ public final class RunningMember implements Member {
             config.identity().name(),
             config.advertiseClientUrls(),
             config.versions().api(),
-            limits.offeredFeatureLevel());
+            offeredFeatureLevel(limits.maxFeatureLevel()));
     return new Replica(
         replicaConfig,
         raft,
@@ -408,6 +409,11 @@ public final class RunningMember implements Member {
             recovered.featureLevel(),
             attributes),
         new Replica.Ports(new StagePorts(), network.outbox(), agreement.answers(), new Follower()));
+  }
+
+  /// The level that the member publishes. The cluster rises to the lowest of its members'.
+  private static int offeredFeatureLevel(int limit) {
+    return limit == 0 ? Kv.MAX_FEATURE_LEVEL : Math.min(limit, Kv.MAX_FEATURE_LEVEL);
   }
 
   private int ticks(long millis) {

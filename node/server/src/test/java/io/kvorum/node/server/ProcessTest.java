@@ -129,7 +129,7 @@ final class ProcessTest {
 
   /// Here it is a library that is missing.
   @Test
-  void defectBeforeTheFlagsAreRead_isLogged() throws IOException {
+  void libraryThatIsMissingBeforeTheFlagsAreRead_isNamed() throws IOException {
     Path file = Files.writeString(folder.resolve("config.yaml"), "name: trial");
     String classes =
         Stream.of(System.getProperty("java.class.path").split(":"))
@@ -137,8 +137,8 @@ final class ProcessTest {
             .collect(Collectors.joining(":"));
     Program.Result result =
         java(List.of("-cp", classes), Main.class, List.of("--config-file=" + file)).run(BOUND);
-    assertThat(result.exitCode()).isEqualTo(70);
-    assertThat(result.errors()).contains("a defect of the program", "NoClassDefFoundError");
+    assertThat(result.exitCode()).isEqualTo(69);
+    assertThat(result.errors()).contains("a library is missing", "snakeyaml");
   }
 
   /// The pipe of the log is full, and nobody reads it any more.
