@@ -19,7 +19,12 @@ final class Bootstrap {
     return Optional.of(seed.map(member -> start(s, member)).orElseGet(() -> announce(s)));
   }
 
+  /// The first member's record fixes its peer URL. So none is made while the Pod would be refused:
+  /// the edit that mends the spec may change the URL's scheme.
   private static Step announce(Situation s) {
+    if (!s.observed().refused().pod().isEmpty()) {
+      return new Step.Wait(s.observed().refused().pod());
+    }
     Optional<Latches.Operation> begun =
         s.operation().filter(o -> o.kind() == Latches.Kind.BOOTSTRAP_CLUSTER);
     if (begun.isEmpty()) {

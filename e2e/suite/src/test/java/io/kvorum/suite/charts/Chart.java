@@ -100,7 +100,7 @@ public enum Chart {
         - name: v1
           served: true
           storage: true
-          schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
+          schema: {openAPIV3Schema: {type: object, properties: {spec: {x-kubernetes-preserve-unknown-fields: true}}}}
     """
         .formatted(group, kind, kind.toLowerCase(Locale.ROOT) + "s");
   }
