@@ -99,7 +99,7 @@ final class LocalKubernetes extends Kubernetes {
   }
 
   /// `localkube fault` on this folder, which must succeed.
-  void fault(String kind, String object) {
+  private void fault(String kind, String object) {
     mustSucceed(
         Program.kvorum("localkube", "fault", "--state-dir", stateFolder.toString(), kind, object));
   }
