@@ -1,4 +1,4 @@
-# Builds, checks, signs and pushes the release of a tag, and leaves a draft on GitHub. See docs/releasing.md.
+# Builds, checks, signs and pushes the release of a tag, and leaves a draft on GitHub. See docs/develop/releasing.md.
 name: release
 on:
   push:

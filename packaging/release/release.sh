@@ -9,7 +9,7 @@ release_usage() {
 Usage: ./kvorum release --key FILE [--arm64-images FOLDER] [--check]
 
 Makes the files of a release in target/release, with SBOMs, checksums and a signature. It publishes nothing.
-It needs an amd64 machine and a clean Git tree. docs/releasing.md tells more.
+It needs an amd64 machine and a clean Git tree. docs/develop/releasing.md tells more.
 
   --key FILE             the private key that signs: ECDSA P-256, as PEM without a password
   --arm64-images FOLDER  take the images that `./kvorum images` made on an arm64 machine, which have start-up caches

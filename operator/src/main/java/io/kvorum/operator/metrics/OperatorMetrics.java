@@ -29,7 +29,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The metrics of the operator; docs/metrics.md lists them.
+/// The metrics of the operator; docs/run/metrics.md lists them.
 ///
 /// Only a reconciliation adds series of a cluster. So an operator on standby has none, and one that
 /// loses its lease exits.

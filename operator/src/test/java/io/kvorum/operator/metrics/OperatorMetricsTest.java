@@ -149,7 +149,7 @@ final class OperatorMetricsTest {
   @Test
   void everyMetric_isInTheDocs() throws IOException {
     reconcile(GROWING, WAIT, NOTHING);
-    String docs = Files.readString(ProjectRoot.find().resolve("docs/metrics.md"));
+    String docs = Files.readString(ProjectRoot.find().resolve("docs/run/metrics.md"));
 
     assertThat(page())
         .filteredOn(line -> line.startsWith("# TYPE "))

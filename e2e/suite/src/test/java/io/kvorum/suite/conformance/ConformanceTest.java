@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// A client can't tell Kvorum from etcd: the same sequences on both, each answer compared field by
-/// field. What differs on purpose stands in docs/compatibility.md, with its reason; anything else
+/// field. docs/use/compatibility.md lists the intended differences and their reasons; anything else
 /// fails, with the shortest sequence that shows it.
 ///
 /// `./kvorum conformance 5000` searches longer. A sequence that has failed stays in

@@ -8,13 +8,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// The table of docs/compatibility.md: where Kvorum answers differently from etcd 3.4, and why.
+/// The table in docs/use/compatibility.md: where Kvorum differs from etcd 3.4, and why.
 ///
 /// A row is `| operation | what 3.4 answers | what Kvorum answers | reason |`; the first three
 /// cells are regular expressions in backticks, found in the step and in the two answers.
 public record KnownDifferences(List<Row> rows) {
 
-  private static final Path PAGE = ProjectRoot.find().resolve("docs/compatibility.md");
+  private static final Path PAGE = ProjectRoot.find().resolve("docs/use/compatibility.md");
   private static final Pattern ROW =
       Pattern.compile("\\| `([^`]*)` \\| `([^`]*)` \\| `([^`]*)` \\| (.*) \\|");
 

@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// docs/compatibility.md against what it is about: the descriptors of the API, the flags, the
+/// docs/use/compatibility.md against what it is about: the descriptors of the API, the flags, the
 /// endpoints, and the tests that it names. The tables of etcd's side stand in
 /// `resources/compatibility`.
 final class CompatibilityPageTest {
@@ -55,7 +55,7 @@ final class CompatibilityPageTest {
       Pattern.compile("\\| `--([a-z0-9-]+)` \\| (?:`?([^|]*?)`? \\| )?([a-z ]+) \\| .* \\|");
 
   private static String page() throws IOException {
-    return Files.readString(ROOT.resolve("docs/compatibility.md"));
+    return Files.readString(ROOT.resolve("docs/use/compatibility.md"));
   }
 
   private static List<String> section(String title) throws IOException {
@@ -163,7 +163,7 @@ final class CompatibilityPageTest {
   @Test
   void everyFlag_isTaken_withEtcdsDefault_orThePageSaysSo() throws IOException {
     Map<String, String> ours = new TreeMap<>();
-    for (String line : Files.readAllLines(ROOT.resolve("docs/flags.md"))) {
+    for (String line : Files.readAllLines(ROOT.resolve("docs/run/flags.md"))) {
       Matcher row = FLAG.matcher(line);
       if (row.matches()) {
         assertThat(row.group(3)).as(line).isIn("works", "no effect", "refused", "old name");
@@ -175,7 +175,7 @@ final class CompatibilityPageTest {
       int colon = line.indexOf(':');
       String flag = line.substring(0, colon);
       String wanted = line.substring(colon + 1).strip();
-      assertThat(ours).as("docs/flags.md").containsKey(flag);
+      assertThat(ours).as("docs/run/flags.md").containsKey(flag);
       // Names of before have no default of their own.
       String given = ours.getOrDefault(flag, "");
       assertThat(given.isEmpty() ? wanted : given).as(flag).isIn(wanted, "");

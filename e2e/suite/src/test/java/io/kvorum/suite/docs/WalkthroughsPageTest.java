@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// docs/walkthroughs.md names tests and scripts that exist, every script, and errors that the
+/// docs/use/walkthroughs.md names tests and scripts that exist, every script, and errors that the
 /// scripts show.
 final class WalkthroughsPageTest {
 
@@ -22,7 +22,7 @@ final class WalkthroughsPageTest {
   private static final Pattern SCRIPT = Pattern.compile("`([a-z-]+\\.txt)`");
 
   private static String page() throws IOException {
-    return Files.readString(ROOT.resolve("docs/walkthroughs.md"));
+    return Files.readString(ROOT.resolve("docs/use/walkthroughs.md"));
   }
 
   private static List<String> named(Pattern pattern) throws IOException {

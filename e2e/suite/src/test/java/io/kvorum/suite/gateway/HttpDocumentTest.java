@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// docs/http.md tells the truth: its commands, given to a shell in their order, print what stands
+/// docs/use/http.md is true: its commands, given to a shell in their order, print what stands
 /// below them.
 @Timeout(600)
 final class HttpDocumentTest {
@@ -69,7 +69,7 @@ final class HttpDocumentTest {
     var command = new StringBuilder();
     var lines = new ArrayList<String>();
     boolean inside = false;
-    List<String> page = Files.readAllLines(ProjectRoot.find().resolve("docs/http.md"));
+    List<String> page = Files.readAllLines(ProjectRoot.find().resolve("docs/use/http.md"));
     for (String line : page) {
       boolean begins = line.startsWith("curl ");
       if ((begins || line.startsWith(FENCE)) && !command.isEmpty()) {

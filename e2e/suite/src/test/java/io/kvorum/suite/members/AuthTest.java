@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Users, roles and rights: the machine's own etcdctl can't tell Kvorum from etcd, but for what
-/// docs/compatibility.md says.
+/// docs/use/compatibility.md says.
 @Timeout(600)
 final class AuthTest {
 

@@ -81,7 +81,7 @@ final class CommandTableTest {
   }
 
   private static List<Row> rows() throws IOException {
-    Path page = ProjectRoot.find().resolve("docs/compatibility.md");
+    Path page = ProjectRoot.find().resolve("docs/use/compatibility.md");
     var rows = new ArrayList<Row>();
     List<String> lines = Files.readAllLines(page);
     int at = lines.indexOf(HEAD);

@@ -1,6 +1,6 @@
 package io.kvorum.node.server.config;
 
-/// The page `docs/flags.md`, written from the table so that it cannot disagree with the program.
+/// The page `docs/run/flags.md`, generated from the flag table so that it matches the program.
 final class FlagsDocument {
 
   private FlagsDocument() {}
@@ -14,7 +14,7 @@ final class FlagsDocument {
             Generated from the table of flags; a test compares it. `works` does what it says, `no effect` is
             accepted and logged with the reason when it is set, `refused` stops the start when it is set to
             anything but its default. Every flag is also an environment variable (`ETCD_` + upper case,
-            underscores) and a key of the YAML file; see [node/README.md](../node/README.md).
+            underscores) and a key of the YAML file; see [node/README.md](../../node/README.md).
             """);
     for (Group group : Group.values()) {
       text.append("\n## ").append(group.title()).append("\n\n");

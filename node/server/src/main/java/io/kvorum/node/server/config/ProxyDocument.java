@@ -2,7 +2,7 @@ package io.kvorum.node.server.config;
 
 import java.util.List;
 
-/// The page `docs/proxy.md`: what proxy and gateway do, and their flags from the tables.
+/// The page `docs/run/proxy.md`: what proxy and gateway do, and their flags from the tables.
 final class ProxyDocument {
 
   private static final String INTRODUCTION =

@@ -41,14 +41,14 @@ final class ConfigGoldenTest {
   @Test
   void flagsDocument() {
     Golden.file(
-        Path.of(System.getProperty("kvorum.root", "../..")).resolve("docs/flags.md"),
+        Path.of(System.getProperty("kvorum.root", "../..")).resolve("docs/run/flags.md"),
         FlagsDocument.text());
   }
 
   @Test
   void proxyDocument() {
     Golden.file(
-        Path.of(System.getProperty("kvorum.root", "../..")).resolve("docs/proxy.md"),
+        Path.of(System.getProperty("kvorum.root", "../..")).resolve("docs/run/proxy.md"),
         ProxyDocument.text());
   }
 

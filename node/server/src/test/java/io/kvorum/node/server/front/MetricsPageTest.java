@@ -40,7 +40,7 @@ final class MetricsPageTest {
   /// A metric on a page; its labels are unknown while it has no sample.
   private record Metric(String type, Optional<String> labels) {}
 
-  /// A row of etcd's metrics in docs/metrics.md.
+  /// A row of etcd's metrics in docs/run/metrics.md.
   private record Row(String type, String labels, String here) {
     boolean isMissing() {
       return here.startsWith("missing: ");
@@ -53,7 +53,7 @@ final class MetricsPageTest {
 
   private static Map<String, Row> rows() throws IOException {
     var rows = new TreeMap<String, Row>();
-    for (String line : Files.readAllLines(ProjectRoot.find().resolve("docs/metrics.md"))) {
+    for (String line : Files.readAllLines(ProjectRoot.find().resolve("docs/run/metrics.md"))) {
       Matcher row = ROW.matcher(line);
       if (row.matches()) {
         assertThat(rows.put(row.group(1), new Row(row.group(2), row.group(3), row.group(4))))
@@ -122,7 +122,7 @@ final class MetricsPageTest {
           metric.labels().ifPresent(labels -> assertThat(labels).as(name).isEqualTo(row.labels()));
         }
       });
-      assertThat(ours).as("metrics that docs/metrics.md does not know").isEmpty();
+      assertThat(ours).as("metrics that docs/run/metrics.md does not know").isEmpty();
     }
   }
 
