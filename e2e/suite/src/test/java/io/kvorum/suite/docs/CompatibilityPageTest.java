@@ -183,7 +183,7 @@ final class CompatibilityPageTest {
     }
     String section = String.join("\n", section("Flags"));
     var named = new TreeSet<String>();
-    Matcher names = NAME.matcher(section.substring(section.indexOf("Of our own:")));
+    Matcher names = NAME.matcher(section.substring(section.indexOf("Added by Kvorum:")));
     while (names.find()) {
       named.add(names.group(1).substring(2));
     }

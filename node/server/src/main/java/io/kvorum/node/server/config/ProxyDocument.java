@@ -9,9 +9,11 @@ final class ProxyDocument {
       """
       # Proxy and gateway
 
-      Both stand between clients and members, keep no data, and can be started anywhere. They take etcd's flags; the
-      tables below are generated, and a test compares them. They also start as etcd's do, behind the name of the member's
-      program (`./kvorum node grpc-proxy start`).
+      Both sit between clients and members and keep no data. Use the gRPC proxy for distant clients, or
+      for many that watch the same keys. Use the gateway to give any TCP client one stable address.
+
+      They take etcd's flags. As with etcd, they also start from the member's program:
+      `./kvorum node grpc-proxy start`.
 
       ## The gRPC proxy
 
@@ -21,49 +23,44 @@ final class ProxyDocument {
       ./kvorum ctl --endpoints=127.0.0.1:23790 put greeting hello
       ```
 
-      It serves all of API v3, for Kvorum's members and etcd's alike.
+      It serves all of API v3, in front of Kvorum or etcd.
 
-      - **Watches** of the same keys with the same options share one watch on a member. Each begins on a watch of its own,
-        so that a member admits it, refuses it and says at which revision it stands; it moves when it has all that the shared one
-        has told. What a client does not take is kept for it as long as that is little (2 MiB for each shared watch, 32 MiB in
-        all); then it is left behind alone, and catches up later by a watch of its own, which is read only as it reads. When
-        a member is lost, watches go on at another one where they were; after five seconds without any, and at once when there
-        is no leader and the client insists on one, their streams end. Of those that
-        share one, a compaction ends the watches that lack what is gone; the others go on.
-      - **Renewals** of one lease by many clients share one: the first goes out at once, those that come within half a second
-        of it go out together. Those of different leases are under way beside each other, up to 128 of one user, so a lease
-        that is just running out, or a follower far from its leader, holds up no other. When the member is lost, another one is
-        asked. What nobody answers within seven seconds ends the streams of the clients that wait for it with `Unavailable`, so
-        that they ask again.
-      - **Serializable reads** are kept, 2048 of them in 32 MiB at most, none for longer than five seconds. A write through
-        the proxy removes what it touches before it is answered; a linearizable read brings a new answer. Nothing is kept of
-        callers with a token, and who insists on a leader is answered by a member.
-      - **Other calls** go to the members that are up and say that they serve, in turn, byte by byte, with their headers. A
-        call that is under way when its member is lost ends with `Unavailable`, as it does without a proxy.
-      - **Users** pass by their tokens. A name in a client's certificate does not: members see the proxy's certificate, which
-        must not name anybody. Watches, renewals and reads are shared only between callers with the same token.
-      - **The member list** names this proxy alone, or with `--resolver-prefix` all that are registered there, so that
-        clients that look for members stay behind the proxies. With `--advertise-client-url=` it names the members. The other
-        calls about members are theirs.
-      - **A namespace** is put before keys, ranges, names of locks and elections, and taken away in answers. Roles, compaction,
-        leases and backups know nothing of it.
-      - **Pages**: `/health`, `/metrics` and `/version` are the members', `/proxy/health` and `/proxy/metrics` the proxy's own.
-        The API as JSON and API v2 are served by members alone.
+      - **Watches** with the same keys and options share one watch on a member. Each starts alone, so that
+        the member checks it, and joins the shared watch when it has caught up. Events for a slow client
+        are buffered up to 2 MiB per shared watch and 32 MiB in all. Beyond that, the client catches up on
+        its own watch. A compaction cancels only the watches that still need the compacted events.
+      - **When a member is lost**, watches resume on another one. Their streams end after five seconds
+        without any member, or at once if the client requires a leader and there is none. Other calls in
+        flight fail with `Unavailable`, as they do without a proxy.
+      - **Renewals** of one lease are coalesced. The first is sent at once, and those of the next half
+        second together. Different leases do not wait for each other, up to 128 per user. If no member
+        answers within seven seconds, the waiting clients' streams end with `Unavailable`.
+      - **Serializable reads** are cached for five seconds, up to 2,048 responses and 32 MiB. A write
+        through the proxy invalidates them, and a linearizable read refreshes them. Calls with a token, or
+        that require a leader, bypass the cache.
+      - **Other calls** are forwarded unchanged to the healthy members, in turn.
+      - **Users** authenticate with tokens. Client certificates do not pass through: members see the
+        proxy's certificate, which must have no common name. Only callers with the same token share
+        watches and renewals.
+      - **The member list** names this proxy, or all proxies registered under `--resolver-prefix`, so that
+        clients stay behind the proxies. With an empty `--advertise-client-url=` it names the members.
+      - **A namespace** is a prefix for keys, ranges, and the names of locks and elections. It is removed
+        from responses. It does not apply to roles, compaction, leases or backups.
+      - **HTTP:** `/health`, `/metrics` and `/version` come from the members. `/proxy/health` and
+        `/proxy/metrics` are the proxy's own. Only members serve the JSON API and API v2.
 
-      A thousand watches of one key on a hundred streams, as many puts as ten clients make, one member, proxy and load on two
-      cores (`./kvorum bench watch --endpoints=MEMBER_OR_PROXY --watchers 1000 --streams 100 --clients 10 --total 2000`; each
-      event is checked for order and completeness), the middle one of three runs in turn, and all three:
+      The table shows 1,000 watches of one key on 100 streams, with ten writers. One member, the proxy and
+      the load shared two cores. Each figure is the median of three runs of
+      `./kvorum bench watch --watchers 1000 --streams 100 --clients 10 --total 2000`.
 
       | watched on | watches on the member | events/s | a put takes | from a put to its event, median |
       |---|---|---|---|---|
       | the member | 1000 | 400,000 (276,000, 478,000, 400,000) | 18 ms | 0.5 s |
       | the proxy | 1 | 403,000 (316,000, 403,000, 475,000) | 10 ms | 2.1 s |
 
-      The proxy lets puts through faster than it delivers their events; what waits for a client is bounded.
+      The proxy passes puts on faster than it delivers their events.
 
-      How it differs from etcd's proxy: watches have progress requests, fragments and ids of the client's choice; kept reads
-      grow old; nothing that was kept crosses from one user to another; locks and elections are in the namespace; streams do
-      not hang when all members are lost; a member that froze is noticed, as `--dial-keepalive-time` is not 0.
+      [Compatibility](../use/compatibility.md#proxy-and-gateway) lists the differences from etcd's proxy.
 
       ## The gateway
 
@@ -71,12 +68,16 @@ final class ProxyDocument {
       ./kvorum gateway start --endpoints=10.0.0.1:2379,10.0.0.2:2379 --listen-addr=127.0.0.1:23790
       ```
 
-      It passes TCP connections on, whatever they carry, TLS included: to the endpoints in turn, those that DNS prefers first
-      and by their weights. One that cannot be reached is left out and tried again every `--retry-delay`, or when all
-      others have failed, too. An endpoint that leads back to the gateway is refused, also when it listens on all addresses.
-      When the gateway itself has no sockets left, it says so and sends the client away; its endpoints stay what they are.
-      What one side does not take is not read from the other. When one side ends what it sends, the
-      other is told so and may go on.
+      It forwards TCP connections without looking into them, so TLS passes through. It uses the endpoints
+      in turn, by the priority and weight of their SRV records.
+
+      - An unreachable endpoint is skipped. It is tried again after `--retry-delay`, or when all others
+        have failed too.
+      - An endpoint that leads back to the gateway is refused.
+      - If the gateway runs out of sockets, it logs that and closes the client's connection. It does not
+        mark the endpoints as failed.
+      - It reads from one side only as fast as the other side accepts, and supports half-closed
+        connections.
       """;
 
   private ProxyDocument() {}
