@@ -23,8 +23,9 @@ import java.util.concurrent.locks.LockSupport;
 /// when a majority is only about to found it, those who have not answered get a moment to object.
 final class Inquiry {
   /// How long a first attempt may take, and a later one at most: a connection that leads nowhere is
-  /// given up soon, and a slow machine gets its time all the same.
-  private static final long FIRST_ATTEMPT_MILLIS = 500;
+  /// given up soon, and a slow machine gets its time all the same. The first attempt also loads gRPC and
+  /// TLS, which takes up to a second.
+  private static final long FIRST_ATTEMPT_MILLIS = 1_500;
 
   private static final long LAST_ATTEMPT_MILLIS = 4_000;
 

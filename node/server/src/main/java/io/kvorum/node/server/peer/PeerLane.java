@@ -28,8 +28,9 @@ final class PeerLane {
   private static final long LAST_PAUSE_MILLIS = 500;
 
   /// How long the other side may take to accept the stream before another connection is tried: this
-  /// one may hang where it leads to no member. It grows, since a slow machine needs longer.
-  private static final long FIRST_PATIENCE_MILLIS = 500;
+  /// one may hang where it leads to no member. The first TLS handshakes of a JVM take half a second,
+  /// and one that is given up only adds to the load. It grows, since a slow machine needs longer.
+  private static final long FIRST_PATIENCE_MILLIS = 1_000;
 
   private static final long LAST_PATIENCE_MILLIS = 8_000;
 
