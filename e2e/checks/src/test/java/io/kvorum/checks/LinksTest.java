@@ -10,17 +10,22 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/// Every relative link in a Markdown file leads to a file, and its anchor to a heading.
+/// Checks the Markdown pages: links resolve, the README leads to every page, and the pages for
+/// developers name classes that exist.
 final class LinksTest {
 
-  private static final Path ROOT = ProjectRoot.find();
+  private static final Path ROOT = ProjectRoot.find().normalize();
+  private static final Path README = ROOT.resolve("README.md");
   private static final Set<String> NOT_SOURCES = Set.of("target", ".git", ".kvorum");
   private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
   private static final Pattern CODE_SPAN = Pattern.compile("`[^`\n]*`");
@@ -29,23 +34,99 @@ final class LinksTest {
   /// The file and the anchor of a link without a scheme.
   private static final Pattern LINK = Pattern.compile("]\\((?![a-z]+:)([^)#\\s]*)#?([^)\\s]*)\\)");
 
+  /// The name of a class, alone or with a member, as in `Log.sync`.
+  private static final Pattern CITATION = Pattern.compile("`([A-Z]\\d?[a-z]\\w*)(?:\\.(\\w+))?`");
+
+  private record Link(Path target, String anchor) {}
+
   @Test
   void everyLink_resolves() throws IOException {
     var broken = new ArrayList<String>();
-    int links = 0;
     for (Path page : pages()) {
-      for (var link :
-          LINK.matcher(CODE_SPAN.matcher(prose(page)).replaceAll("")).results().toList()) {
-        links++;
-        Path target = link.group(1).isEmpty() ? page : page.resolveSibling(link.group(1));
-        String anchor = link.group(2);
-        if (!Files.exists(target) || (!anchor.isEmpty() && !anchors(target).contains(anchor))) {
-          broken.add(ROOT.relativize(page) + ": " + link.group().substring(1));
+      for (Link link : links(page)) {
+        if (!resolves(link)) {
+          broken.add(ROOT.relativize(page) + ": " + link);
         }
       }
     }
-    assertThat(links).isPositive();
+    assertThat(links(README)).isNotEmpty();
     assertThat(broken).isEmpty();
+  }
+
+  @Test
+  void everyPage_isReachableFromTheReadme() throws IOException {
+    var unreached = new TreeSet<>(pages());
+    var next = new ArrayDeque<>(List.of(README));
+    while (!next.isEmpty()) {
+      Path page = next.removeFirst();
+      if (unreached.remove(page)) {
+        links(page).forEach(link -> next.add(link.target()));
+      }
+    }
+    assertThat(unreached).isEmpty();
+  }
+
+  @Test
+  void everyDecision_isInTheIndex() throws IOException {
+    Path index = ROOT.resolve("docs/decisions/README.md");
+    var unlisted = new TreeSet<>(pagesBelow("docs/decisions"));
+    unlisted.remove(index);
+    links(index).forEach(link -> unlisted.remove(link.target()));
+    assertThat(unlisted).isEmpty();
+  }
+
+  @Test
+  void everyModule_isInTheArchitecture() {
+    String page = read(ROOT.resolve("docs/develop/architecture.md"));
+    for (MavenModule module : MavenModule.all()) {
+      assertThat(page).contains("| `" + module.name() + "` |");
+    }
+  }
+
+  @Test
+  void everyClassCitedForDevelopers_exists() throws IOException {
+    List<Path> sources =
+        MavenModule.all().stream().flatMap(module -> module.sources().stream()).toList();
+    var pages = new ArrayList<>(pagesBelow("docs/develop"));
+    pages.add(ROOT.resolve("CONTRIBUTING.md"));
+    var missing = new ArrayList<String>();
+    int citations = 0;
+    for (Path page : pages) {
+      for (MatchResult cited : CITATION.matcher(prose(page)).results().toList()) {
+        citations++;
+        if (sources.stream().noneMatch(source -> declares(source, cited))) {
+          missing.add(ROOT.relativize(page) + ": " + cited.group());
+        }
+      }
+    }
+    assertThat(citations).isPositive();
+    assertThat(missing).isEmpty();
+  }
+
+  /// Whether the file is the cited class, and has the cited method, constant or nested type.
+  private static boolean declares(Path source, MatchResult cited) {
+    String member = cited.group(2);
+    return source.endsWith(cited.group(1) + ".java")
+        && (member == null || Pattern.compile(" " + member + "[ (]").matcher(read(source)).find());
+  }
+
+  private static boolean resolves(Link link) {
+    return Files.exists(link.target())
+        && (link.anchor().isEmpty() || anchors(link.target()).contains(link.anchor()));
+  }
+
+  private static List<Link> links(Path page) {
+    var links = new ArrayList<Link>();
+    String text = CODE_SPAN.matcher(prose(page)).replaceAll("");
+    for (MatchResult link : LINK.matcher(text).results().toList()) {
+      Path target = link.group(1).isEmpty() ? page : page.resolveSibling(link.group(1));
+      links.add(new Link(target.normalize(), link.group(2)));
+    }
+    return links;
+  }
+
+  private static List<Path> pagesBelow(String folder) throws IOException {
+    return pages().stream().filter(page -> page.startsWith(ROOT.resolve(folder))).toList();
   }
 
   private static String prose(Path page) {
