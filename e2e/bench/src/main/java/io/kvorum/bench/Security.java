@@ -9,7 +9,6 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
-import io.kvorum.node.server.config.StartFailure;
 import io.kvorum.node.server.tls.PemFile;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
@@ -75,18 +74,18 @@ final class Security {
         tls.trustManager(InsecureTrustManagerFactory.INSTANCE);
       }
       if (certificate != null && key != null) {
-        tls.keyManager(PemFile.read("--key", key).key(), certificates("--cert", certificate));
+        tls.keyManager(PemFile.read("--key", key, IllegalArgumentException::new).key(), certificates("--cert", certificate));
       } else if (certificate != null || key != null) {
         throw new IllegalArgumentException("--cert and --key go together; one of them is missing");
       }
       builder.sslContext(tls.build());
-    } catch (SSLException | StartFailure e) {
+    } catch (SSLException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
     }
   }
 
   private static X509Certificate[] certificates(String flag, String path) {
-    return PemFile.read(flag, path).certificates().toArray(X509Certificate[]::new);
+    return PemFile.read(flag, path, IllegalArgumentException::new).certificates().toArray(X509Certificate[]::new);
   }
 
   /// What sends the user's token with every call, if there is a user.

@@ -18,8 +18,6 @@ import java.util.Map;
 /// The process around a run: command line, signals, and the exit code.
 final class Launch {
 
-  /// Exit codes of processes that a signal ends begin behind this number.
-  private static final int SIGNAL_BASE = 128;
 
   /// Port 9 of a documentation address: connecting a datagram socket sends nothing, it only asks
   /// the routing table.
@@ -62,26 +60,11 @@ final class Launch {
   }
 
   private static void onSignal(Node node, int signal) {
-    onSignal(node.stop(signal), signal);
+    ProcessEnd.onStopSignal(node.stop(signal), signal);
     if (node.isStarting()) {
       Signals.tell(signal);
       ProcessEnd.now(ExitCode.GRACEFUL.code());
     }
-  }
-
-  /// What a signal does until somebody listens who has more to do.
-  static void endAtOnce(int signal) {
-    ProcessEnd.now(SIGNAL_BASE + signal);
-  }
-
-  /// Watches over a stop that a signal asks for.
-  ///
-  /// @param first whether it is the first time
-  static void onSignal(boolean first, int signal) {
-    if (!first) {
-      ProcessEnd.now(SIGNAL_BASE + signal, "asked to stop again: stopping at once");
-    }
-    ProcessEnd.atLatest(ExitCode.FATAL);
   }
 
   private static String defaultRoute() {

@@ -20,7 +20,7 @@ public final class Main {
   public static void main(String[] args) {
     rememberNoNames();
     LogProvider.use();
-    Signals.listen(Launch::endAtOnce);
+    Signals.listen(ProcessEnd::bySignal);
     ExitCode code;
     try {
       code = run(List.of(args));

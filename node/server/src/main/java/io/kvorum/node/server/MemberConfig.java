@@ -1,11 +1,12 @@
 package io.kvorum.node.server;
 
+import io.kvorum.node.server.config.NodeConfig;
+
 import io.kvorum.node.server.config.AuthSettings;
 import io.kvorum.node.server.tls.AcceptingTls;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -27,9 +28,9 @@ public record MemberConfig(
     Folders folders,
     Peers peers,
     List<String> advertiseClientUrls,
-    Timing timing,
-    Limits limits,
-    Comparisons comparisons,
+    NodeConfig.Timing timing,
+    NodeConfig.Limits limits,
+    NodeConfig.Comparisons comparisons,
     Versions versions,
     AuthSettings auth) {
 
@@ -98,52 +99,11 @@ public record MemberConfig(
     }
 
     /// Whether the peer port serves somebody who shows no certificate.
-    boolean isOpen() {
+    public boolean isOpen() {
       return plain
           || tls.flatMap(PeerTls::accepting).filter(AcceptingTls::requiresCertificate).isEmpty();
     }
   }
-
-  /// Ticks and timeouts.
-  ///
-  /// @param tickMillis one tick, which is also the heartbeat interval
-  /// @param electionTicks shortest election timeout
-  /// @param hastensFirstElection whether a member that has just started waits less for a leader
-  /// @param requestTimeoutMillis how long a request may wait
-  /// @param watchProgressInterval how often an idle watcher with progress_notify hears a revision
-  public record Timing(
-      int tickMillis,
-      int electionTicks,
-      boolean hastensFirstElection,
-      long requestTimeoutMillis,
-      Duration watchProgressInterval) {}
-
-  /// Bounds a client can run into.
-  ///
-  /// @param quotaBytes the configured quota; 0 the default, negative none
-  /// @param maxRequestBytes longest command
-  /// @param maxTxnOperations most operations of one transaction
-  /// @param maxLearners most learners in the cluster
-  /// @param strictReconfiguration refuse membership changes that endanger the quorum
-  /// @param catchUpEntries entries kept in the log for slow followers
-  /// @param retention how much history stays without anybody asking for a compaction
-  /// @param maxFeatureLevel the highest feature level that this member agrees to; 0: any it knows
-  public record Limits(
-      long quotaBytes,
-      int maxRequestBytes,
-      int maxTxnOperations,
-      int maxLearners,
-      boolean strictReconfiguration,
-      int catchUpEntries,
-      Retention retention,
-      int maxFeatureLevel) {}
-
-  /// When a member compares its state with those of the others.
-  ///
-  /// @param beforeServing whether a start does so before clients are served
-  /// @param byItself whether starts and compactions do so as time allows
-  /// @param interval how often it is done whatever it takes; 0: never
-  public record Comparisons(boolean beforeServing, boolean byItself, Duration interval) {}
 
   /// What the member tells about its program.
   ///

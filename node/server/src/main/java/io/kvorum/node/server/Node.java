@@ -1,5 +1,8 @@
 package io.kvorum.node.server;
 
+import io.kvorum.node.server.proxy.Members;
+import java.util.Optional;
+
 import io.kvorum.node.server.MemberEvents.StopReason;
 import io.kvorum.node.server.bootstrap.Bootstrap;
 import io.kvorum.node.server.bootstrap.DataDirectory;
@@ -136,7 +139,7 @@ final class Node {
     }
     TlsPlanes tls = TlsPlanes.load(config);
     try (V2Proxy _ =
-        V2Proxy.start(config, peerUrls, tls.clients(), (urls, millis) -> ask(urls, tls, millis))) {
+        V2Proxy.start(config, peerUrls, tls.clients(), (url, millis) -> memberUrls(url, tls, millis))) {
       InitDaemon.tellReady();
       return switch (awaitEnd()) {
         case End.Asked(int signal) -> {
@@ -146,6 +149,21 @@ final class Node {
         case End.Stopped(StopReason reason) -> exitCode(reason);
       };
     }
+  }
+
+  /// The URLs of all members, as the Kvorum member at this peer URL knows them.
+  private Optional<Members.Urls> memberUrls(URI peerUrl, TlsPlanes tls, long millis) {
+    if (ask(List.of(peerUrl), tls, millis) instanceof ClusterProbe.Answer.Known known
+        && !known.view().clientUrls().isEmpty()) {
+      return Optional.of(
+          new Members.Urls(
+              known.view().members().stream()
+                  .flatMap(member -> member.peerUrls().stream())
+                  .map(URI::create)
+                  .toList(),
+              known.view().clientUrls().stream().map(URI::create).toList()));
+    }
+    return Optional.empty();
   }
 
   private void announce(List<Notice> notices) {

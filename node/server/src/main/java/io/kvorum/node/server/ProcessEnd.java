@@ -31,7 +31,23 @@ final class ProcessEnd {
   /// the function up, so that the cache knows how.
   private static final String JVM_ENDS = "kvorum.jvm-ends";
 
+  /// A process that a signal ends exits with this plus the signal's number.
+  private static final int SIGNAL_BASE = 128;
+
   private ProcessEnd() {}
+
+  /// Ends the process at once, with the exit code of a signal.
+  static void bySignal(int signal) {
+    now(SIGNAL_BASE + signal);
+  }
+
+  /// Bounds the graceful stop that a first signal asks for. A second signal stops at once.
+  static void onStopSignal(boolean first, int signal) {
+    if (!first) {
+      now(SIGNAL_BASE + signal, "asked to stop again: stopping at once");
+    }
+    atLatest(ExitCode.FATAL);
+  }
 
   /// Ends the process at once.
   static void now(int code) {

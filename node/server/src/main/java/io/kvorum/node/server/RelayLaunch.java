@@ -51,7 +51,7 @@ final class RelayLaunch {
     }
     log.atInfo().addKeyValue("version", Version.product()).log("starting");
     var asked = new CompletableFuture<Integer>();
-    Signals.listen(signal -> Launch.onSignal(asked.complete(signal), signal));
+    Signals.listen(signal -> ProcessEnd.onStopSignal(asked.complete(signal), signal));
     try (AutoCloseable _ = start(config)) {
       InitDaemon.tellReady();
       Signals.tell(asked.join());

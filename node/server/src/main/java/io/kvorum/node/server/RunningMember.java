@@ -1,5 +1,7 @@
 package io.kvorum.node.server;
 
+import io.kvorum.node.server.config.NodeConfig;
+
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -182,7 +184,7 @@ public final class RunningMember implements Member {
     this.front = front;
     this.events = events;
     self = new MemberId(config.identity().memberId());
-    MemberConfig.Timing timing = config.timing();
+    NodeConfig.Timing timing = config.timing();
     agreement = new AgreementStage(port.loops().next(), timing.tickMillis(), this::failed);
     long heapBytes = Runtime.getRuntime().maxMemory();
     home = new StateHome(config.folders().state(), StoreSettings.beside(heapBytes), this::failed);
@@ -368,8 +370,8 @@ public final class RunningMember implements Member {
   }
 
   private Replica replica() {
-    MemberConfig.Timing timing = config.timing();
-    MemberConfig.Limits limits = config.limits();
+    NodeConfig.Timing timing = config.timing();
+    NodeConfig.Limits limits = config.limits();
     var raft =
         new Raft(
             RaftConfig.standard(self, timing.electionTicks(), 1)

@@ -1,5 +1,7 @@
 package io.kvorum.node.server;
 
+import io.kvorum.node.server.config.NodeConfig;
+
 import static io.kvorum.node.server.Calls.bytes;
 import static io.kvorum.node.server.Calls.errorOf;
 import static io.kvorum.node.server.Calls.putRequest;
@@ -465,7 +467,7 @@ class AuthTest {
   void usersReachAMemberWithASnapshot() throws Exception {
     try (var cluster = LocalCluster.of(folder, 3)) {
       cluster.withLimits(
-          new MemberConfig.Limits(0, 1_572_864, 128, 1, true, 5, new Retention.Everything(), 0));
+          new NodeConfig.Limits(0, 1_572_864, 128, 1, true, 5, new Retention.Everything(), 0));
       cluster.nodes().forEach(LocalCluster.Node::found);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);
       LocalCluster.Node late = cluster.node(3);

@@ -1,5 +1,7 @@
 package io.kvorum.node.server;
 
+import io.kvorum.node.server.config.NodeConfig;
+
 import static io.kvorum.node.server.Calls.get;
 import static io.kvorum.node.server.Calls.put;
 import static io.kvorum.node.server.Calls.putUntilDone;
@@ -60,7 +62,7 @@ final class ComparisonTest {
   /// `--corrupt-check-time`, without the comparisons that members make by themselves.
   @Test
   void timeOfComparisons_isKept() throws Exception {
-    var often = new MemberConfig.Comparisons(false, false, Duration.ofMillis(300));
+    var often = new NodeConfig.Comparisons(false, false, Duration.ofMillis(300));
     try (var cluster = LocalCluster.of(folder, 3).withComparisons(often)) {
       cluster.nodes().forEach(LocalCluster.Node::found);
       assertEnds(resumeAltered(cluster));
@@ -70,7 +72,7 @@ final class ComparisonTest {
   /// The gate InitialCorruptCheck.
   @Test
   void comparisonBeforeServing_letsNobodySeeWhatIsWrong() throws Exception {
-    var first = new MemberConfig.Comparisons(true, false, Duration.ZERO);
+    var first = new NodeConfig.Comparisons(true, false, Duration.ZERO);
     try (var cluster = LocalCluster.of(folder, 3).withComparisons(first)) {
       cluster.nodes().forEach(LocalCluster.Node::found);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);

@@ -1,5 +1,7 @@
 package io.kvorum.node.server;
 
+import io.kvorum.node.server.config.NodeConfig;
+
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
@@ -45,12 +47,12 @@ public final class LocalCluster implements AutoCloseable {
 
   private final Path folder;
   private final List<Node> nodes = new ArrayList<>();
-  private MemberConfig.Limits limits =
-      new MemberConfig.Limits(0, 1_572_864, 128, 1, true, 5_000, new Retention.Everything(), 0);
+  private NodeConfig.Limits limits =
+      new NodeConfig.Limits(0, 1_572_864, 128, 1, true, 5_000, new Retention.Everything(), 0);
 
   private Duration requestTimeout = Duration.ofMillis(5_400);
-  private MemberConfig.Comparisons comparisons =
-      new MemberConfig.Comparisons(false, true, Duration.ZERO);
+  private NodeConfig.Comparisons comparisons =
+      new NodeConfig.Comparisons(false, true, Duration.ZERO);
 
   /// The cheapest hashes.
   private AuthSettings auth =
@@ -76,7 +78,7 @@ public final class LocalCluster implements AutoCloseable {
     return cluster;
   }
 
-  LocalCluster withLimits(MemberConfig.Limits changed) {
+  LocalCluster withLimits(NodeConfig.Limits changed) {
     limits = changed;
     return this;
   }
@@ -86,7 +88,7 @@ public final class LocalCluster implements AutoCloseable {
     return this;
   }
 
-  LocalCluster withComparisons(MemberConfig.Comparisons changed) {
+  LocalCluster withComparisons(NodeConfig.Comparisons changed) {
     comparisons = changed;
     return this;
   }
@@ -236,7 +238,7 @@ public final class LocalCluster implements AutoCloseable {
               false,
               Optional.empty()),
           List.of("http://" + endpoint()),
-          new MemberConfig.Timing(20, 10, true, requestTimeout.toMillis(), Duration.ofMillis(500)),
+          new NodeConfig.Timing(20, 10, true, requestTimeout.toMillis(), Duration.ofMillis(500)),
           limits,
           comparisons,
           new MemberConfig.Versions("3.6.11", "0.1.0"),

@@ -1,5 +1,7 @@
 package io.kvorum.node.server;
 
+import io.kvorum.node.server.config.NodeConfig;
+
 import static io.kvorum.node.server.Calls.bytes;
 import static io.kvorum.node.server.Calls.delete;
 import static io.kvorum.node.server.Calls.errorOf;
@@ -42,7 +44,7 @@ final class MaintenanceTest {
     LocalCluster cluster =
         LocalCluster.of(folder, 1)
             .withLimits(
-                new MemberConfig.Limits(quotaBytes, 1_572_864, 128, 1, true, 5_000, retention, 0));
+                new NodeConfig.Limits(quotaBytes, 1_572_864, 128, 1, true, 5_000, retention, 0));
     cluster.node(1).found();
     cluster.node(1).awaitOpen();
     return cluster;

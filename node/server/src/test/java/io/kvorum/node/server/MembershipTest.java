@@ -1,5 +1,7 @@
 package io.kvorum.node.server;
 
+import io.kvorum.node.server.config.NodeConfig;
+
 import static io.kvorum.node.server.Calls.errorOf;
 import static io.kvorum.node.server.Calls.get;
 import static io.kvorum.node.server.Calls.put;
@@ -143,7 +145,7 @@ class MembershipTest {
     try (var cluster =
         LocalCluster.of(folder, 3)
             .withLimits(
-                new MemberConfig.Limits(
+                new NodeConfig.Limits(
                     0, 1_572_864, 128, 1, false, 5_000, new Retention.Everything(), 0))) {
       cluster.nodes().forEach(LocalCluster.Node::found);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);

@@ -1,5 +1,7 @@
 package io.kvorum.node.server;
 
+import io.kvorum.node.server.config.NodeConfig;
+
 import static io.kvorum.node.server.Calls.get;
 import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -28,7 +30,7 @@ class SnapshotTest {
   void memberBehindTheLogIsSentTheState_andItsWatchersMissNothing() throws Exception {
     try (var cluster = LocalCluster.of(folder, 3)) {
       cluster.withLimits(
-          new MemberConfig.Limits(
+          new NodeConfig.Limits(
               0, 1_572_864, 128, 1, true, CATCH_UP_ENTRIES, new Retention.Everything(), 0));
       cluster.nodes().forEach(LocalCluster.Node::found);
       cluster.nodes().forEach(LocalCluster.Node::awaitOpen);

@@ -1,5 +1,6 @@
 package io.kvorum.node.server.auth;
 
+
 import io.kvorum.node.server.config.SignMethod;
 import io.kvorum.node.server.config.StartFailure;
 import io.kvorum.node.server.config.TokenSpec;
@@ -41,11 +42,11 @@ final class JwtKeys {
       return new JwtKeys(spec.method(), secret, secret);
     }
     String file = spec.privateKeyFile();
-    PrivateKey signing = file.isEmpty() ? null : PemFile.read("--auth-token priv-key", file).key();
+    PrivateKey signing = file.isEmpty() ? null : PemFile.read("--auth-token priv-key", file, StartFailure::configuration).key();
     PublicKey verifying =
         spec.publicKeyFile().isEmpty()
-            ? PemFile.read("--auth-token priv-key", file).publicKeyOfPrivate()
-            : PemFile.read("--auth-token pub-key", spec.publicKeyFile()).publicKey();
+            ? PemFile.read("--auth-token priv-key", file, StartFailure::configuration).publicKeyOfPrivate()
+            : PemFile.read("--auth-token pub-key", spec.publicKeyFile(), StartFailure::configuration).publicKey();
     var keys = new JwtKeys(spec.method(), signing, verifying);
     keys.requireFit();
     return keys;

@@ -1,6 +1,7 @@
 package io.kvorum.node.server.comparison;
 
-import io.kvorum.node.server.MemberConfig;
+import io.kvorum.node.server.config.NodeConfig;
+
 
 /// When a member compares its state with the others'. Lives on the agreement loop.
 final class Schedule {
@@ -15,7 +16,7 @@ final class Schedule {
   /// The first comparison waits no longer: by then the clients of a restarted member are back.
   private static final long LONGEST_FIRST_REST_NANOS = 10_000_000_000L;
 
-  private final MemberConfig.Comparisons when;
+  private final NodeConfig.Comparisons when;
 
   /// When the last comparison ended, or this member began.
   private long endedNanos;
@@ -26,7 +27,7 @@ final class Schedule {
   /// there is none such.
   private long comparedAt = Long.MIN_VALUE;
 
-  Schedule(MemberConfig.Comparisons when, long nowNanos) {
+  Schedule(NodeConfig.Comparisons when, long nowNanos) {
     this.when = when;
     this.endedNanos = nowNanos;
   }

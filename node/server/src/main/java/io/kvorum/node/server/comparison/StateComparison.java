@@ -1,5 +1,7 @@
 package io.kvorum.node.server.comparison;
 
+import io.kvorum.node.server.config.NodeConfig;
+
 import io.kvorum.node.core.kv.Alarm;
 import io.kvorum.node.core.kv.Command;
 import io.kvorum.node.core.kv.Outcome;
@@ -7,7 +9,6 @@ import io.kvorum.node.core.kv.View;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Cluster;
-import io.kvorum.node.server.MemberConfig;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.store.StoreFailure;
@@ -39,7 +40,7 @@ public final class StateComparison {
   private final MemberId self;
   private final StateHashes hashes;
   private final PeerHashes peers;
-  private final MemberConfig.Comparisons when;
+  private final NodeConfig.Comparisons when;
   private final Schedule schedule;
   private final EventExecutor loop;
   private final Consumer<Throwable> onDifferent;
@@ -56,7 +57,7 @@ public final class StateComparison {
       Backend backend,
       StateHashes hashes,
       PeerHashes peers,
-      MemberConfig.Comparisons when,
+      NodeConfig.Comparisons when,
       EventExecutor loop,
       Consumer<Throwable> onDifferent) {
     this.backend = backend;

@@ -1,6 +1,5 @@
 package io.kvorum.node.server.config;
 
-import io.kvorum.node.server.MemberConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +44,7 @@ public final class FeatureGates {
   }
 
   /// Whether a member that compares so does what a gate stands for.
-  public static boolean isOn(Gate gate, MemberConfig.Comparisons comparisons) {
+  public static boolean isOn(Gate gate, NodeConfig.Comparisons comparisons) {
     if (gate.equals(COMPACT_HASH_CHECK)) {
       return comparisons.byItself();
     }

@@ -1,6 +1,7 @@
 package io.kvorum.node.server.config;
 
-import io.kvorum.node.server.MemberConfig;
+import io.kvorum.node.server.Retention;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -38,9 +39,9 @@ public record NodeConfig(
     boolean extensiveMetrics,
     Http http,
     Duration slowApply,
-    MemberConfig.Timing timing,
-    MemberConfig.Limits limits,
-    MemberConfig.Comparisons comparisons,
+    Timing timing,
+    Limits limits,
+    Comparisons comparisons,
     AuthSettings auth,
     ProxySettings proxy) {
 
@@ -100,6 +101,47 @@ public record NodeConfig(
       origins = List.copyOf(origins);
     }
   }
+
+  /// Ticks and timeouts.
+  ///
+  /// @param tickMillis one tick, which is also the heartbeat interval
+  /// @param electionTicks shortest election timeout
+  /// @param hastensFirstElection whether a member that has just started waits less for a leader
+  /// @param requestTimeoutMillis how long a request may wait
+  /// @param watchProgressInterval how often an idle watcher with progress_notify hears a revision
+  public record Timing(
+      int tickMillis,
+      int electionTicks,
+      boolean hastensFirstElection,
+      long requestTimeoutMillis,
+      Duration watchProgressInterval) {}
+
+  /// Bounds a client can run into.
+  ///
+  /// @param quotaBytes the configured quota; 0 the default, negative none
+  /// @param maxRequestBytes longest command
+  /// @param maxTxnOperations most operations of one transaction
+  /// @param maxLearners most learners in the cluster
+  /// @param strictReconfiguration refuse membership changes that endanger the quorum
+  /// @param catchUpEntries entries kept in the log for slow followers
+  /// @param retention how much history stays without anybody asking for a compaction
+  /// @param maxFeatureLevel the highest feature level that this member agrees to; 0: any it knows
+  public record Limits(
+      long quotaBytes,
+      int maxRequestBytes,
+      int maxTxnOperations,
+      int maxLearners,
+      boolean strictReconfiguration,
+      int catchUpEntries,
+      Retention retention,
+      int maxFeatureLevel) {}
+
+  /// When a member compares its state with those of the others.
+  ///
+  /// @param beforeServing whether a start does so before clients are served
+  /// @param byItself whether starts and compactions do so as time allows
+  /// @param interval how often it is done whatever it takes; 0: never
+  public record Comparisons(boolean beforeServing, boolean byItself, Duration interval) {}
 
   /// Log lines: from which level on, in which form, to which outputs.
   public record Logging(Level level, boolean console, List<String> outputs) {

@@ -2,7 +2,6 @@ package io.kvorum.node.server.config;
 
 import static io.kvorum.node.server.config.StartFailure.configuration;
 
-import io.kvorum.node.server.MemberConfig;
 import io.kvorum.node.server.Retention;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -335,7 +334,7 @@ public final class NodeConfigReader {
         settings.value(MemberFlags.ENABLE_V2));
   }
 
-  private MemberConfig.Timing timing() {
+  private NodeConfig.Timing timing() {
     long heartbeat = settings.value(MemberFlags.HEARTBEAT_INTERVAL);
     long election = settings.value(MemberFlags.ELECTION_TIMEOUT);
     if (heartbeat == 0) {
@@ -354,7 +353,7 @@ public final class NodeConfigReader {
           "--election-timeout[%dms] is too long, and should be set less than %dms"
               .formatted(election, MAX_ELECTION_MILLIS));
     }
-    return new MemberConfig.Timing(
+    return new NodeConfig.Timing(
         (int) heartbeat,
         (int) (election / heartbeat),
         settings.value(MemberFlags.INITIAL_ELECTION_TICK_ADVANCE),
@@ -362,8 +361,8 @@ public final class NodeConfigReader {
         settings.value(StoreFlags.WATCH_PROGRESS_NOTIFY_INTERVAL));
   }
 
-  private MemberConfig.Limits limits() {
-    return new MemberConfig.Limits(
+  private NodeConfig.Limits limits() {
+    return new NodeConfig.Limits(
         settings.value(MemberFlags.QUOTA_BACKEND_BYTES),
         Math.toIntExact(settings.value(MemberFlags.MAX_REQUEST_BYTES)),
         Math.toIntExact(settings.value(MemberFlags.MAX_TXN_OPS)),
@@ -374,8 +373,8 @@ public final class NodeConfigReader {
         Math.toIntExact(settings.value(ClusteringFlags.MAX_FEATURE_LEVEL)));
   }
 
-  private MemberConfig.Comparisons comparisons() {
-    return new MemberConfig.Comparisons(
+  private NodeConfig.Comparisons comparisons() {
+    return new NodeConfig.Comparisons(
         settings.isOn(FeatureGates.INITIAL_CORRUPT_CHECK),
         settings.isOn(FeatureGates.COMPACT_HASH_CHECK),
         settings.value(StoreFlags.CORRUPT_CHECK_TIME));

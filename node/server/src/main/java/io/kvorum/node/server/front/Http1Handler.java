@@ -1,5 +1,7 @@
 package io.kvorum.node.server.front;
 
+import java.util.concurrent.CompletableFuture;
+
 import io.kvorum.node.server.http.HttpAnswer;
 import io.kvorum.node.server.http.HttpCall;
 import io.kvorum.node.server.http.HttpPages;
@@ -164,7 +166,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
           HttpCall.of(
               request.method().name(), request.uri(), headers(request), CallingClient.of(ctx));
     } catch (IllegalArgumentException _) {
-      begun.page(() -> MemberPages.done(HttpAnswer.badRequest()));
+      begun.page(() -> CompletableFuture.completedFuture(HttpAnswer.badRequest()));
       read(ctx);
       return;
     }

@@ -1,5 +1,7 @@
 package io.kvorum.node.server.front;
 
+import java.util.concurrent.CompletableFuture;
+
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.kvorum.node.server.http.HttpAnswer;
 import io.kvorum.node.server.http.HttpCall;
@@ -142,7 +144,7 @@ final class Http2Pages extends Http2FrameListenerDecorator {
     try {
       call = HttpCall.of(method, target, headers, client);
     } catch (IllegalArgumentException _) {
-      exchange.page(() -> MemberPages.done(HttpAnswer.badRequest()));
+      exchange.page(() -> CompletableFuture.completedFuture(HttpAnswer.badRequest()));
       return;
     }
     HttpPages.Talker talker = pages.talker(call);

@@ -1,6 +1,7 @@
 package io.kvorum.node.server.metrics;
 
-import io.kvorum.node.server.MemberConfig;
+import io.kvorum.node.server.config.NodeConfig;
+
 import io.kvorum.node.server.MemberStatus;
 import io.kvorum.node.server.MemberStatus.Standing;
 import io.kvorum.node.server.api.Counters;
@@ -58,7 +59,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
   }
 
   public MemberMetrics(
-      boolean extensive, MemberConfig.Comparisons comparisons, Path dataDirectory) {
+      boolean extensive, NodeConfig.Comparisons comparisons, Path dataDirectory) {
     grpc = new GrpcMetrics(registry, extensive);
     logSync =
         histogram("etcd_disk_wal_fsync_duration_seconds", "Time of a sync of the log to disk.");
@@ -173,7 +174,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         .register(registry);
   }
 
-  private void registerFeatures(MemberConfig.Comparisons comparisons) {
+  private void registerFeatures(NodeConfig.Comparisons comparisons) {
     Gauge features =
         Gauge.builder()
             .name("etcd_server_feature_enabled")

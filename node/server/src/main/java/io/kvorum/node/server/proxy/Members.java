@@ -5,7 +5,6 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import io.kvorum.node.dns.Hosts;
-import io.kvorum.node.server.peer.ClusterProbe.Answer;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -18,7 +17,7 @@ import java.util.Optional;
 
 /// Asks members for the URLs of all of them, over the peer ports: Kvorum's by their own protocol,
 /// etcd's by HTTP.
-final class Members {
+public final class Members {
 
   private static final Duration BOUND = Duration.ofSeconds(2);
 
@@ -27,13 +26,13 @@ final class Members {
 
   /// Asks members of Kvorum.
   @FunctionalInterface
-  interface Probe {
-    Answer ask(List<URI> peerUrls, long deadlineMillis);
+  public interface Probe {
+    Optional<Urls> ask(URI peerUrl, long deadlineMillis);
   }
 
   /// Where the members of a cluster are.
-  record Urls(List<URI> peers, List<URI> clients) {
-    Urls {
+  public record Urls(List<URI> peers, List<URI> clients) {
+    public Urls {
       peers = List.copyOf(peers);
       clients = List.copyOf(clients);
     }
@@ -47,19 +46,12 @@ final class Members {
   /// What the first that answers says; empty when none does.
   Optional<Urls> ask(List<URI> peerUrls) throws InterruptedException {
     for (URI peer : peerUrls) {
-      if (probe.ask(List.of(peer), BOUND.toMillis()) instanceof Answer.Known known
-          && !known.view().clientUrls().isEmpty()) {
-        var peers = new ArrayList<URI>();
-        known
-            .view()
-            .members()
-            .forEach(member -> member.peerUrls().forEach(url -> peers.add(URI.create(url))));
-        return Optional.of(
-            new Urls(peers, known.view().clientUrls().stream().map(URI::create).toList()));
+      Optional<Urls> urls = probe.ask(peer, BOUND.toMillis());
+      if (urls.isEmpty()) {
+        urls = askByHttp(peer);
       }
-      Optional<Urls> other = askByHttp(peer);
-      if (other.isPresent()) {
-        return other;
+      if (urls.isPresent()) {
+        return urls;
       }
     }
     return Optional.empty();

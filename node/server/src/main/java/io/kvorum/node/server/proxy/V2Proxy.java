@@ -15,7 +15,6 @@ import io.kvorum.node.server.config.NodeConfig;
 import io.kvorum.node.server.config.ProxySettings;
 import io.kvorum.node.server.config.Url;
 import io.kvorum.node.server.front.Listener;
-import io.kvorum.node.server.peer.ClusterProbe.Answer;
 import io.kvorum.node.server.tls.AcceptingTls;
 import io.netty.handler.ssl.JdkSslContext;
 import java.io.IOException;
@@ -85,7 +84,7 @@ public final class V2Proxy implements AutoCloseable {
   private volatile List<URI> peerUrls;
 
   private V2Proxy(
-      NodeConfig config, List<URI> peerUrls, BiFunction<List<URI>, Long, Answer> probe) {
+      NodeConfig config, List<URI> peerUrls, Members.Probe probe) {
     this.config = config;
     this.settings = config.proxy();
     this.file = ClusterFile.in(config.dataDirectory());
@@ -96,7 +95,7 @@ public final class V2Proxy implements AutoCloseable {
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(settings.dialTimeout())
             .build();
-    this.members = new Members(http, probe::apply);
+    this.members = new Members(http, probe);
     this.refreshing = Thread.ofVirtual().name("proxy-refresh").unstarted(this::refresh);
   }
 
@@ -109,7 +108,7 @@ public final class V2Proxy implements AutoCloseable {
       NodeConfig config,
       List<URI> peerUrls,
       @Nullable AcceptingTls tls,
-      BiFunction<List<URI>, Long, Answer> probe) {
+      Members.Probe probe) {
     var proxy = new V2Proxy(config, peerUrls, probe);
     proxy.file.write(proxy.peerUrls);
     var urls = new ArrayList<Url>(config.listen().clientUrls());

@@ -1,5 +1,7 @@
 package io.kvorum.node.server.snapshot;
 
+import io.kvorum.node.server.limits.OpenFiles;
+
 import io.kvorum.node.core.kv.ApplyBounds;
 import io.kvorum.node.core.kv.Bytes;
 import io.kvorum.node.core.kv.Kv;
@@ -38,7 +40,7 @@ public final class StateHome {
 
   public StateHome(Path folder, StoreSettings settings, Consumer<StoreFailure> onFailure) {
     this.folder = new StateFolder(folder);
-    this.settings = settings;
+    this.settings = settings.withMaxOpenFiles(OpenFiles.ofProcess().share());
     this.onFailure = onFailure;
     this.current = open(this.folder.newest(), onFailure);
   }

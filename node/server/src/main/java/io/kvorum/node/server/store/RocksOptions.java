@@ -1,7 +1,6 @@
 package io.kvorum.node.server.store;
 
 import io.kvorum.node.core.kv.KvStore.Space;
-import io.kvorum.node.server.limits.OpenFiles;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +56,7 @@ final class RocksOptions implements AutoCloseable {
             .setDbWriteBufferSize(settings.unflushedBytes())
             .setAvoidFlushDuringShutdown(true)
             .setMaxBackgroundJobs(BACKGROUND_JOBS)
-            .setMaxOpenFiles(OpenFiles.ofProcess().share())
+            .setMaxOpenFiles(settings.maxOpenFiles())
             .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
             .setKeepLogFileNum(KEPT_LOG_FILES)
             .setMaxLogFileSize(LOG_FILE_BYTES)

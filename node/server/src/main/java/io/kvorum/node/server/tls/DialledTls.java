@@ -1,5 +1,6 @@
 package io.kvorum.node.server.tls;
 
+
 import io.grpc.netty.GrpcSslContexts;
 import io.kvorum.node.server.config.Discovery;
 import io.kvorum.node.server.config.StartFailure;
@@ -45,7 +46,7 @@ public final class DialledTls {
       return;
     }
     String name =
-        CommonName.of(PemFile.read("--cert", files.certificate()).certificates().getFirst());
+        CommonName.of(PemFile.read("--cert", files.certificate(), StartFailure::configuration).certificates().getFirst());
     if (!name.isEmpty()) {
       throw StartFailure.configuration(
           ("cert has non empty Common Name (%s): %s;"
@@ -95,6 +96,6 @@ public final class DialledTls {
   private static List<X509Certificate> authorities(String flagPrefix, Discovery.Tls files) {
     return files.authorities().isEmpty()
         ? Trust.machineAuthorities()
-        : PemFile.read(flagPrefix + "cacert", files.authorities()).certificates();
+        : PemFile.read(flagPrefix + "cacert", files.authorities(), StartFailure::configuration).certificates();
   }
 }

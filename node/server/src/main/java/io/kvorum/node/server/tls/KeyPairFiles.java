@@ -1,5 +1,6 @@
 package io.kvorum.node.server.tls;
 
+
 import io.kvorum.node.server.config.StartFailure;
 import io.kvorum.node.trust.KeyMatch;
 import io.kvorum.node.trust.ShownChain;
@@ -20,8 +21,8 @@ record KeyPairFiles(List<X509Certificate> chain, PrivateKey key) {
     NativeCrypto.prefer();
     var pair =
         new KeyPairFiles(
-            ShownChain.of(PemFile.read(certificateFlag, certificate).certificates()),
-            PemFile.read(keyFlag, key).key());
+            ShownChain.of(PemFile.read(certificateFlag, certificate, StartFailure::configuration).certificates()),
+            PemFile.read(keyFlag, key, StartFailure::configuration).key());
     pair.requireMatch(certificateFlag + "=" + certificate, keyFlag + "=" + key);
     pair.warnUnlessValid(certificateFlag + "=" + certificate);
     return pair;

@@ -1,6 +1,7 @@
 package io.kvorum.node.server.tls;
 
-import io.kvorum.node.server.config.StartFailure;
+import java.util.function.Function;
+
 import io.kvorum.node.trust.Pem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -16,27 +17,31 @@ import java.security.interfaces.RSAPrivateCrtKey;
 import java.security.spec.RSAPublicKeySpec;
 import java.util.List;
 
-/// A PEM file that a flag names. What it lacks ends the start and names both.
+/// A PEM file that a flag names. Every error names the flag and the file.
 public final class PemFile {
 
   private final String flag;
   private final String path;
   private final String text;
+  private final Function<String, RuntimeException> failure;
 
-  private PemFile(String flag, String path, String text) {
+  private PemFile(String flag, String path, String text, Function<String, RuntimeException> failure) {
     this.flag = flag;
     this.path = path;
     this.text = text;
+    this.failure = failure;
   }
 
   /// Reads the file that a flag names.
-  public static PemFile read(String flag, String path) {
+  ///
+  /// @param failure turns an error message into the exception that the program reports
+  public static PemFile read(String flag, String path, Function<String, RuntimeException> failure) {
     try {
-      return new PemFile(flag, path, Files.readString(Path.of(path), StandardCharsets.ISO_8859_1));
+      return new PemFile(flag, path, Files.readString(Path.of(path), StandardCharsets.ISO_8859_1), failure);
     } catch (NoSuchFileException _) {
-      throw StartFailure.configuration(flag + "=" + path + ": no such file");
+      throw failure.apply(flag + "=" + path + ": no such file");
     } catch (IOException e) {
-      throw StartFailure.configuration(flag + "=" + path + ": cannot be read: " + e.getMessage());
+      throw failure.apply(flag + "=" + path + ": cannot be read: " + e.getMessage());
     }
   }
 
@@ -78,7 +83,7 @@ public final class PemFile {
     }
   }
 
-  private StartFailure failure(String what) {
-    return StartFailure.configuration(flag + "=" + path + " " + what);
+  private RuntimeException failure(String what) {
+    return failure.apply(flag + "=" + path + " " + what);
   }
 }

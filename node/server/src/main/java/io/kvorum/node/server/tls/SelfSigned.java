@@ -1,5 +1,7 @@
 package io.kvorum.node.server.tls;
 
+import io.kvorum.node.server.config.StartFailure;
+
 import static io.kvorum.node.server.config.StartFailure.configuration;
 
 import io.kvorum.node.server.config.TlsFiles;
@@ -47,7 +49,7 @@ final class SelfSigned {
   private static boolean isUsable(Path certificate, Path key) {
     return Files.exists(certificate)
         && Files.exists(key)
-        && PemFile.read("--auto-tls", certificate.toString())
+        && PemFile.read("--auto-tls", certificate.toString(), StartFailure::configuration)
             .certificates()
             .getFirst()
             .getNotAfter()

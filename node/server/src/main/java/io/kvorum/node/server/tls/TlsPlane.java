@@ -1,5 +1,6 @@
 package io.kvorum.node.server.tls;
 
+
 import io.kvorum.node.server.config.StartFailure;
 import io.kvorum.node.server.config.TlsFiles;
 import io.kvorum.node.trust.Trust;
@@ -176,6 +177,6 @@ final class TlsPlane {
   private List<X509Certificate> authorities() {
     return files.authorities().isEmpty()
         ? Trust.machineAuthorities()
-        : PemFile.read(flagPrefix + "trusted-ca-file", files.authorities()).certificates();
+        : PemFile.read(flagPrefix + "trusted-ca-file", files.authorities(), StartFailure::configuration).certificates();
   }
 }

@@ -2,7 +2,7 @@ package io.kvorum.node.server.comparison;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.server.MemberConfig.Comparisons;
+import io.kvorum.node.server.config.NodeConfig.Comparisons;
 import java.time.Duration;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;

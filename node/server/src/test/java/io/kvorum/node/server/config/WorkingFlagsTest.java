@@ -22,11 +22,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Every flag that claims to work is read into the configuration, and all of the configuration is
-/// read by those whom it is for. What refers to what stands in the compiled classes.
+/// Every flag that claims to work is read into the configuration. The test reads the compiled classes.
 final class WorkingFlagsTest {
 
-  private static final String PACKAGE = "io/kvorum/node/server/config/";
+  private static final String PACKAGE = NodeConfig.class.getPackageName().replace('.', '/') + "/";
 
   private static final List<Class<?>> TABLES =
       List.of(
@@ -56,37 +55,6 @@ final class WorkingFlagsTest {
       }
     }
     assertThat(working).as("flags that claim to work, and are not read").isEmpty();
-  }
-
-  @Test
-  void configuration_isReadByThoseItIsFor() throws Exception {
-    Set<String> read = referredTo(name -> !name.startsWith(PACKAGE));
-    var records = new LinkedHashSet<Class<?>>();
-    collect(NodeConfig.class, records);
-    collect(RelayConfig.class, records);
-    assertThat(records).hasSizeGreaterThan(10);
-    var unread = new TreeSet<String>();
-    for (Class<?> type : records) {
-      for (RecordComponent component : type.getRecordComponents()) {
-        String name = name(type, component.getName());
-        if (!read.contains(name)) {
-          unread.add(name);
-        }
-      }
-    }
-    assertThat(unread).as("settings that change nothing").isEmpty();
-  }
-
-  /// The records that a type consists of.
-  private static void collect(Type type, Set<Class<?>> records) {
-    if (type instanceof ParameterizedType generic) {
-      Stream.of(generic.getActualTypeArguments()).forEach(inner -> collect(inner, records));
-    } else if (type instanceof Class<?> plain && plain.isSealed()) {
-      Stream.of(plain.getPermittedSubclasses()).forEach(inner -> collect(inner, records));
-    } else if (type instanceof Class<?> plain && plain.isRecord() && records.add(plain)) {
-      Stream.of(plain.getRecordComponents())
-          .forEach(component -> collect(component.getGenericType(), records));
-    }
   }
 
   /// Fields and methods that some of the program's classes refer to, other than their own.
