@@ -16,8 +16,10 @@
     <module>e2e/checks</module>
     <module>e2e/suite</module>
     <module>node/core</module>
-    <module>node/dns</module>
-    <module>node/trust</module>
+    <module>node/net</module>
+    <module>node/runtime</module>
+    <module>node/storage</module>
+    <module>node/proxy</module>
     <module>node/sim</module>
     <module>node/server</module>
     <module>node/ctl</module>
@@ -266,12 +268,22 @@
       </dependency>
       <dependency>
         <groupId>io.kvorum</groupId>
-        <artifactId>node-dns</artifactId>
+        <artifactId>node-net</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.kvorum</groupId>
-        <artifactId>node-trust</artifactId>
+        <artifactId>node-runtime</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>node-storage</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>node-proxy</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

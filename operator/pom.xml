@@ -23,7 +23,7 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>node-trust</artifactId>
+      <artifactId>node-net</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

@@ -19,7 +19,11 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>node-server</artifactId>
+      <artifactId>node-net</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>node-storage</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

@@ -19,11 +19,7 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>node-dns</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>node-trust</artifactId>
+      <artifactId>node-net</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>

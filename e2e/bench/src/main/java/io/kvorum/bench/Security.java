@@ -7,9 +7,9 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
+import io.kvorum.node.net.tls.PemFile;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
-import io.kvorum.node.server.tls.PemFile;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.security.cert.X509Certificate;
@@ -74,7 +74,9 @@ final class Security {
         tls.trustManager(InsecureTrustManagerFactory.INSTANCE);
       }
       if (certificate != null && key != null) {
-        tls.keyManager(PemFile.read("--key", key, IllegalArgumentException::new).key(), certificates("--cert", certificate));
+        tls.keyManager(
+            PemFile.read("--key", key, IllegalArgumentException::new).key(),
+            certificates("--cert", certificate));
       } else if (certificate != null || key != null) {
         throw new IllegalArgumentException("--cert and --key go together; one of them is missing");
       }
@@ -85,7 +87,9 @@ final class Security {
   }
 
   private static X509Certificate[] certificates(String flag, String path) {
-    return PemFile.read(flag, path, IllegalArgumentException::new).certificates().toArray(X509Certificate[]::new);
+    return PemFile.read(flag, path, IllegalArgumentException::new)
+        .certificates()
+        .toArray(X509Certificate[]::new);
   }
 
   /// What sends the user's token with every call, if there is a user.

@@ -1,6 +1,6 @@
 package io.kvorum.operator.store;
 
-import io.kvorum.node.trust.Pem;
+import io.kvorum.node.net.tls.Pem;
 import io.kvorum.operator.plan.Scheme;
 import java.security.InvalidKeyException;
 import java.security.PrivateKey;

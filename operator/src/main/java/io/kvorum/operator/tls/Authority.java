@@ -1,7 +1,7 @@
 package io.kvorum.operator.tls;
 
-import io.kvorum.node.trust.Issuer;
-import io.kvorum.node.trust.Pem;
+import io.kvorum.node.net.tls.CertificateIssuer;
+import io.kvorum.node.net.tls.Pem;
 import io.kvorum.operator.store.Endpoint.Certificates;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
@@ -27,7 +27,7 @@ record Authority(Certificates own, Instant now) {
   static Authority of(Certificates stored, Instant now) throws GeneralSecurityException {
     if (!stored.missing().isEmpty()) {
       var name = new X500Principal("CN=%s,OU=%s".formatted(stored.secret(), UUID.randomUUID()));
-      return signed(stored, name, Issuer.newKeys(), now);
+      return signed(stored, name, CertificateIssuer.newKeys(), now);
     }
     X509Certificate certificate = stored.chain("tls.crt").getFirst();
     return isDue(certificate, now)
@@ -43,9 +43,9 @@ record Authority(Certificates own, Instant now) {
       Certificates stored, X500Principal name, KeyPair keys, Instant now)
       throws GeneralSecurityException {
     String certificate =
-        new Issuer(name, keys.getPrivate())
+        new CertificateIssuer(name, keys.getPrivate())
             .authority(
-                new Issuer.Subject(
+                new CertificateIssuer.Subject(
                     name, keys.getPublic(), now.minus(SKEW), now.plus(AUTHORITY_LIFE)));
     return new Authority(filled(stored, certificate, keys, certificate), now);
   }
@@ -60,10 +60,10 @@ record Authority(Certificates own, Instant now) {
         return stored.with("ca.crt", own.pem("tls.crt"));
       }
     }
-    KeyPair keys = Issuer.newKeys();
-    var issuer = new Issuer(name, own.privateKey());
+    KeyPair keys = CertificateIssuer.newKeys();
+    var issuer = new CertificateIssuer(name, own.privateKey());
     var subject =
-        new Issuer.Subject(
+        new CertificateIssuer.Subject(
             new X500Principal("CN=" + commonName),
             keys.getPublic(),
             now.minus(SKEW),

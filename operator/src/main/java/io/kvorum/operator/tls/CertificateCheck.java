@@ -1,7 +1,7 @@
 package io.kvorum.operator.tls;
 
-import io.kvorum.node.trust.KeyMatch;
-import io.kvorum.node.trust.Trust;
+import io.kvorum.node.net.tls.KeyMatch;
+import io.kvorum.node.net.tls.Trust;
 import io.kvorum.operator.store.Endpoint.Certificates;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;

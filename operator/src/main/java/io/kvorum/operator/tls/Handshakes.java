@@ -1,7 +1,7 @@
 package io.kvorum.operator.tls;
 
 import io.fabric8.kubernetes.api.model.Pod;
-import io.kvorum.node.trust.Trust;
+import io.kvorum.node.net.tls.Trust;
 import io.kvorum.operator.pods.Plane;
 import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.store.Endpoint.Certificates;

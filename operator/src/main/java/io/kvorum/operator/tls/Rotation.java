@@ -1,6 +1,6 @@
 package io.kvorum.operator.tls;
 
-import io.kvorum.node.trust.Pem;
+import io.kvorum.node.net.tls.Pem;
 import io.kvorum.operator.store.Endpoint.Certificates;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;

@@ -11,7 +11,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.StoreCluster;
-import io.kvorum.node.trust.Trust;
+import io.kvorum.node.net.tls.Trust;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;

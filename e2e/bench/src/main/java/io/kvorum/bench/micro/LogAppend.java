@@ -5,7 +5,7 @@ import io.kvorum.node.core.log.LogOptions;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.EntryType;
 import io.kvorum.node.core.raft.LogPosition;
-import io.kvorum.node.server.log.LogKeeper;
+import io.kvorum.node.storage.log.DiskLog;
 import java.util.ArrayList;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -36,7 +36,7 @@ public class LogAppend {
   private Scratch scratch;
 
   @SuppressWarnings("NullAway.Init")
-  private LogKeeper keeper;
+  private DiskLog keeper;
 
   private long index;
 
@@ -44,7 +44,7 @@ public class LogAppend {
   public void open() {
     scratch = Scratch.make();
     keeper =
-        LogKeeper.create(
+        DiskLog.create(
             scratch.folder(), LogOptions.DEFAULT, new LogIdentity(1, 2), LogPosition.ZERO);
     index = 0;
   }

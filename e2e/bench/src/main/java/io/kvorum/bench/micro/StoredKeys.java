@@ -3,8 +3,8 @@ package io.kvorum.bench.micro;
 import io.kvorum.node.core.kv.Applied;
 import io.kvorum.node.core.kv.Committed;
 import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.server.store.RocksStore;
-import io.kvorum.node.server.store.StoreSettings;
+import io.kvorum.node.storage.rocksdb.RocksStore;
+import io.kvorum.node.storage.rocksdb.StoreSettings;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -13,7 +13,16 @@ final class NamedTests {
   private static final Path ROOT = ProjectRoot.find();
 
   private static final List<String> MODULES =
-      List.of("node/core", "node/server", "node/sim", "node/ctl", "operator", "e2e/suite");
+      List.of(
+          "node/core",
+          "node/server",
+          "node/runtime",
+          "node/storage",
+          "node/proxy",
+          "node/sim",
+          "node/ctl",
+          "operator",
+          "e2e/suite");
 
   private NamedTests() {}
 

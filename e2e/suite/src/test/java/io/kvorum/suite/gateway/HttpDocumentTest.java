@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// docs/use/http.md is true: its commands, given to a shell in their order, print what stands
-/// below them.
+/// docs/use/http.md is true: its commands, given to a shell in their order, print what stands below
+/// them.
 @Timeout(600)
 final class HttpDocumentTest {
 

@@ -4,7 +4,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import io.kvorum.node.trust.Pem;
+import io.kvorum.node.net.tls.Pem;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;

@@ -1,6 +1,6 @@
 package io.kvorum.node.ctl;
 
-import io.kvorum.node.dns.Hosts;
+import io.kvorum.node.net.dns.Hosts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

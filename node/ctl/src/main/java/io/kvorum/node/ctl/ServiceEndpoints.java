@@ -1,6 +1,6 @@
 package io.kvorum.node.ctl;
 
-import io.kvorum.node.dns.ClientServices;
+import io.kvorum.node.net.dns.ClientSrvRecords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -31,7 +31,7 @@ final class ServiceEndpoints {
     }
     boolean insecure = flags.on("insecure-discovery");
     var endpoints = new ArrayList<String>();
-    for (ClientServices.Service service : listed(domain, flags.text("discovery-srv-name"))) {
+    for (ClientSrvRecords.Service service : listed(domain, flags.text("discovery-srv-name"))) {
       if (insecure || service.secure()) {
         endpoints.add(service.url());
       } else {
@@ -41,10 +41,11 @@ final class ServiceEndpoints {
     return endpoints;
   }
 
-  private static List<ClientServices.Service> listed(String domain, String suffix) throws Failure {
-    return switch (ClientServices.find(domain, suffix, new SplittableRandom())) {
-      case ClientServices.Listed(List<ClientServices.Service> endpoints) -> endpoints;
-      case ClientServices.None(String reason) -> throw Failure.error(reason);
+  private static List<ClientSrvRecords.Service> listed(String domain, String suffix)
+      throws Failure {
+    return switch (ClientSrvRecords.find(domain, suffix, new SplittableRandom())) {
+      case ClientSrvRecords.Listed(List<ClientSrvRecords.Service> endpoints) -> endpoints;
+      case ClientSrvRecords.None(String reason) -> throw Failure.error(reason);
     };
   }
 

@@ -3,10 +3,10 @@ package io.kvorum.node.ctl;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
-import io.kvorum.node.dns.Hosts;
-import io.kvorum.node.trust.Pem;
-import io.kvorum.node.trust.ShownChain;
-import io.kvorum.node.trust.Trust;
+import io.kvorum.node.net.dns.Hosts;
+import io.kvorum.node.net.tls.Pem;
+import io.kvorum.node.net.tls.PresentedChain;
+import io.kvorum.node.net.tls.Trust;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -105,7 +105,7 @@ final class Transport {
               ? Trust.inEverybody(_ -> {})
               : Trust.in(authorities(files.caFile()), _ -> {}));
       if (!files.certFile().isEmpty()) {
-        List<X509Certificate> chain = ShownChain.of(Pem.certificates(read(files.certFile())));
+        List<X509Certificate> chain = PresentedChain.of(Pem.certificates(read(files.certFile())));
         builder.keyManager(
             Pem.privateKey(read(files.keyFile())), chain.toArray(new X509Certificate[0]));
       }

@@ -4,7 +4,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
-import io.kvorum.node.dns.Hosts;
+import io.kvorum.node.net.dns.Hosts;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;

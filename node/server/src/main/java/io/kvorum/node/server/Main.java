@@ -1,11 +1,16 @@
 package io.kvorum.node.server;
 
+import io.kvorum.node.proxy.ProxyLauncher;
+import io.kvorum.node.runtime.config.ExitCode;
+import io.kvorum.node.runtime.config.ProxyConfigReader;
+import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.runtime.logging.LogProvider;
+import io.kvorum.node.runtime.logging.Logs;
+import io.kvorum.node.runtime.process.ProcessExit;
+import io.kvorum.node.runtime.process.Signals;
 import io.kvorum.node.server.backup.RestoreCommand;
-import io.kvorum.node.server.config.ExitCode;
-import io.kvorum.node.server.config.RelayConfigReader;
-import io.kvorum.node.server.config.StartFailure;
-import io.kvorum.node.server.logging.LogProvider;
-import io.kvorum.node.server.logging.Logs;
+import io.kvorum.node.server.member.RunningMember;
+import io.kvorum.node.server.member.StopReasons;
 import io.kvorum.node.server.peer.GrpcClusterProbe;
 import java.security.Security;
 import java.util.List;
@@ -20,7 +25,7 @@ public final class Main {
   public static void main(String[] args) {
     rememberNoNames();
     LogProvider.use();
-    Signals.listen(ProcessEnd::bySignal);
+    Signals.listen(ProcessExit::bySignal);
     ExitCode code;
     try {
       code = run(List.of(args));
@@ -32,7 +37,7 @@ public final class Main {
           .error(known.map(Throwable::getMessage).orElse("a defect of the program"), defect);
       code = known.map(StartFailure::exitCode).orElse(ExitCode.INTERNAL);
     }
-    ProcessEnd.now(code.code());
+    ProcessExit.now(code.code());
   }
 
   /// A Pod's name may appear a moment after somebody has asked for it, and its address goes with
@@ -43,11 +48,12 @@ public final class Main {
   }
 
   private static ExitCode run(List<String> arguments) {
-    if (RelayConfigReader.concerns(arguments)) {
-      return RelayLaunch.run(arguments);
+    if (ProxyConfigReader.concerns(arguments)) {
+      return ProxyLauncher.run(arguments);
     }
     return !arguments.isEmpty() && arguments.getFirst().equals(RestoreCommand.NAME)
         ? RestoreCommand.run(arguments.subList(1, arguments.size()))
-        : new Launch(RunningMember.START, new GrpcClusterProbe()).run(arguments, System.getenv());
+        : new NodeLauncher(RunningMember.START, new GrpcClusterProbe())
+            .run(arguments, System.getenv());
   }
 }

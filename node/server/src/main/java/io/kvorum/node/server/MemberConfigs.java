@@ -1,11 +1,12 @@
 package io.kvorum.node.server;
 
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.runtime.config.Version;
+import io.kvorum.node.runtime.port.Listener;
+import io.kvorum.node.runtime.tls.NodeTls;
 import io.kvorum.node.server.bootstrap.Bootstrap;
-import io.kvorum.node.server.config.NodeConfig;
-import io.kvorum.node.server.config.Url;
-import io.kvorum.node.server.config.Version;
-import io.kvorum.node.server.front.Listener;
-import io.kvorum.node.server.tls.TlsPlanes;
+import io.kvorum.node.server.config.MemberConfig;
 import java.net.URI;
 
 /// What the member needs of the process's configuration.
@@ -31,7 +32,7 @@ final class MemberConfigs {
         config.auth());
   }
 
-  static MemberConfig.Peers peers(NodeConfig config, TlsPlanes tls) {
+  static MemberConfig.Peers peers(NodeConfig config, NodeTls tls) {
     return new MemberConfig.Peers(
         config.listen().peerUrls().stream().map(Listener::networkAddress).distinct().toList(),
         config.listen().reusePort(),

@@ -1,33 +1,39 @@
 package io.kvorum.node.server;
 
-import io.kvorum.node.server.proxy.Members;
-import java.util.Optional;
-
-import io.kvorum.node.server.MemberEvents.StopReason;
+import io.kvorum.node.proxy.v2.ClusterFile;
+import io.kvorum.node.proxy.v2.V2MemberLookup;
+import io.kvorum.node.proxy.v2.V2Proxy;
+import io.kvorum.node.runtime.config.ConfigNotice;
+import io.kvorum.node.runtime.config.DiscoveryConfig;
+import io.kvorum.node.runtime.config.ExitCode;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.runtime.config.V2ProxyConfig;
+import io.kvorum.node.runtime.config.Version;
+import io.kvorum.node.runtime.logging.Logs;
+import io.kvorum.node.runtime.port.EventLoops;
+import io.kvorum.node.runtime.process.ProcessExit;
+import io.kvorum.node.runtime.process.Signals;
+import io.kvorum.node.runtime.process.SystemdNotify;
+import io.kvorum.node.runtime.tls.NodeTls;
 import io.kvorum.node.server.bootstrap.Bootstrap;
 import io.kvorum.node.server.bootstrap.DataDirectory;
-import io.kvorum.node.server.config.Discovery;
-import io.kvorum.node.server.config.ExitCode;
-import io.kvorum.node.server.config.NodeConfig;
-import io.kvorum.node.server.config.Notice;
-import io.kvorum.node.server.config.ProxySettings;
-import io.kvorum.node.server.config.StartFailure;
-import io.kvorum.node.server.config.Version;
-import io.kvorum.node.server.discovery.FounderSearch;
+import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.discovery.FullClusterException;
-import io.kvorum.node.server.front.EventLoops;
-import io.kvorum.node.server.front.Front;
-import io.kvorum.node.server.logging.Logs;
+import io.kvorum.node.server.discovery.TokenDiscovery;
+import io.kvorum.node.server.front.ClientPorts;
+import io.kvorum.node.server.member.Member;
+import io.kvorum.node.server.member.StopReasons;
 import io.kvorum.node.server.metrics.MemberMetrics;
 import io.kvorum.node.server.peer.ClusterProbe;
 import io.kvorum.node.server.peer.PeerPort;
-import io.kvorum.node.server.proxy.ClusterFile;
-import io.kvorum.node.server.proxy.V2Proxy;
-import io.kvorum.node.server.tls.TlsPlanes;
+import io.kvorum.node.server.stage.MemberEvents;
+import io.kvorum.node.server.stage.MemberEvents.StopReason;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -80,14 +86,14 @@ final class Node {
   }
 
   /// Runs until it is stopped or stops itself.
-  ExitCode run(List<Notice> notices) {
+  ExitCode run(List<ConfigNotice> notices) {
     announce(notices);
     try {
       ClusterFile known = ClusterFile.in(config.dataDirectory());
       if (known.exists()) {
         return forward(known.read());
       }
-      return config.proxy().mode() == ProxySettings.Mode.OFF ? takePart() : forward(founders());
+      return config.proxy().mode() == V2ProxyConfig.Mode.OFF ? takePart() : forward(founders());
     } catch (StartFailure e) {
       return lastWords(e.exitCode(), e.getMessage(), null);
     } catch (IOException e) {
@@ -106,7 +112,7 @@ final class Node {
       return run(directory);
     } catch (FullClusterException full) {
       if (!config.proxy().fallback()
-          || !(config.cluster().discovery().orElse(null) instanceof Discovery.Http)) {
+          || !(config.cluster().discovery().orElse(null) instanceof DiscoveryConfig.Http)) {
         throw StartFailure.configuration(String.valueOf(full.getMessage()));
       }
       founders = full.founders();
@@ -117,8 +123,8 @@ final class Node {
 
   /// Who the members are that an explicit proxy serves.
   private List<URI> founders() {
-    if (config.cluster().discovery().orElse(null) instanceof Discovery.Http place) {
-      try (FounderSearch search = FounderSearch.at(place)) {
+    if (config.cluster().discovery().orElse(null) instanceof DiscoveryConfig.Http place) {
+      try (TokenDiscovery search = TokenDiscovery.at(place)) {
         return peerUrls(search.observe());
       }
     }
@@ -137,10 +143,11 @@ final class Node {
       throw StartFailure.configuration(
           "invalid datadir; both member and proxy directories exist in " + config.dataDirectory());
     }
-    TlsPlanes tls = TlsPlanes.load(config);
+    NodeTls tls = NodeTls.load(config);
     try (V2Proxy _ =
-        V2Proxy.start(config, peerUrls, tls.clients(), (url, millis) -> memberUrls(url, tls, millis))) {
-      InitDaemon.tellReady();
+        V2Proxy.start(
+            config, peerUrls, tls.clients(), (url, millis) -> memberUrls(url, tls, millis))) {
+      SystemdNotify.tellReady();
       return switch (awaitEnd()) {
         case End.Asked(int signal) -> {
           Signals.tell(signal);
@@ -152,11 +159,11 @@ final class Node {
   }
 
   /// The URLs of all members, as the Kvorum member at this peer URL knows them.
-  private Optional<Members.Urls> memberUrls(URI peerUrl, TlsPlanes tls, long millis) {
+  private Optional<V2MemberLookup.Urls> memberUrls(URI peerUrl, NodeTls tls, long millis) {
     if (ask(List.of(peerUrl), tls, millis) instanceof ClusterProbe.Answer.Known known
         && !known.view().clientUrls().isEmpty()) {
       return Optional.of(
-          new Members.Urls(
+          new V2MemberLookup.Urls(
               known.view().members().stream()
                   .flatMap(member -> member.peerUrls().stream())
                   .map(URI::create)
@@ -166,8 +173,8 @@ final class Node {
     return Optional.empty();
   }
 
-  private void announce(List<Notice> notices) {
-    for (Notice notice : notices) {
+  private void announce(List<ConfigNotice> notices) {
+    for (ConfigNotice notice : notices) {
       (notice.warning() ? log.atWarn() : log.atInfo()).log(notice.text());
     }
     log.atInfo()
@@ -182,15 +189,15 @@ final class Node {
   }
 
   private ExitCode run(DataDirectory directory) throws IOException {
-    TlsPlanes tls = TlsPlanes.load(config);
+    NodeTls tls = NodeTls.load(config);
     var metrics =
         new MemberMetrics(config.extensiveMetrics(), config.comparisons(), config.dataDirectory());
     MemberConfig.Peers peers = MemberConfigs.peers(config, tls);
     try (EventLoops loops = EventLoops.start("client-io");
         var port = new PeerPort(peers, config.limits().maxRequestBytes())) {
-      var front = new Front(config, loops, metrics, tls.clients());
+      var front = new ClientPorts(config, loops, metrics, tls.clients());
       front.requirePortsFree();
-      Bootstrap.Decision decision = decide(directory, new PeerTalk(tls, port));
+      Bootstrap.Decision decision = decide(directory, new BootstrapPeers(tls, port));
       Member member =
           start.start(
               MemberConfigs.of(config, decision, directory.folders(), peers),
@@ -224,11 +231,11 @@ final class Node {
   }
 
   /// What a member that is about to start says to others, and asks them.
-  private final class PeerTalk implements Bootstrap.Peers {
-    private final TlsPlanes tls;
+  private final class BootstrapPeers implements Bootstrap.Peers {
+    private final NodeTls tls;
     private final PeerPort port;
 
-    PeerTalk(TlsPlanes tls, PeerPort port) {
+    BootstrapPeers(NodeTls tls, PeerPort port) {
       this.tls = tls;
       this.port = port;
     }
@@ -244,7 +251,7 @@ final class Node {
     }
   }
 
-  private ClusterProbe.Answer ask(List<URI> urls, TlsPlanes tls, long millis) {
+  private ClusterProbe.Answer ask(List<URI> urls, NodeTls tls, long millis) {
     return probe.ask(urls, tls.peers(), millis);
   }
 
@@ -298,7 +305,7 @@ final class Node {
   /// for nobody for long, whoever reads the log included.
   private static ExitCode lastWords(
       ExitCode code, @Nullable String why, @Nullable Throwable cause) {
-    ProcessEnd.atLatest(code);
+    ProcessExit.atLatest(code);
     Logs.silenceLibraries();
     LoggingEventBuilder line = log.atError().addKeyValue("exit-code", code.code());
     if (!code.remedy().isEmpty()) {

@@ -1,8 +1,11 @@
 package io.kvorum.node.server;
 
 import io.grpc.ServerServiceDefinition;
+import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.process.SystemdNotify;
 import io.kvorum.node.server.bootstrap.DataDirectory;
-import io.kvorum.node.server.http.HttpPages;
+import io.kvorum.node.server.front.ClientFront;
+import io.kvorum.node.server.status.LocalStatus;
 import java.util.List;
 
 /// Records that the member has joined before its first client is let in: from then on a missing log
@@ -18,10 +21,10 @@ final class RecordingFront implements ClientFront {
   }
 
   @Override
-  public void open(List<ServerServiceDefinition> services, HttpPages v2, MemberStatus status) {
+  public void open(List<ServerServiceDefinition> services, HttpPages v2, LocalStatus status) {
     directory.recordFormed();
     front.open(services, v2, status);
-    InitDaemon.tellReady();
+    SystemdNotify.tellReady();
   }
 
   @Override

@@ -1,7 +1,5 @@
 package io.kvorum.node.server;
 
-import io.kvorum.node.server.config.NodeConfig;
-
 import static io.kvorum.node.server.Calls.bytes;
 import static io.kvorum.node.server.Calls.errorOf;
 import static io.kvorum.node.server.Calls.putRequest;
@@ -49,6 +47,8 @@ import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.lock.LockGrpc;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Golden;
 import java.nio.file.Path;

@@ -1,7 +1,5 @@
 package io.kvorum.node.server;
 
-import io.kvorum.node.server.config.NodeConfig;
-
 import static io.kvorum.node.server.Calls.get;
 import static io.kvorum.node.server.Calls.put;
 import static io.kvorum.node.server.Calls.putUntilDone;
@@ -14,8 +12,11 @@ import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmType;
 import io.kvorum.node.proto.etcd.MemberRemoveRequest;
-import io.kvorum.node.server.store.RocksStore;
-import io.kvorum.node.server.store.StoreSettings;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.server.member.MemberBackend;
+import io.kvorum.node.server.stage.MemberEvents;
+import io.kvorum.node.storage.rocksdb.RocksStore;
+import io.kvorum.node.storage.rocksdb.StoreSettings;
 import io.kvorum.testkit.Await;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,7 @@
 package io.kvorum.node.server;
 
-import io.kvorum.node.server.store.RocksStore;
+import io.kvorum.node.runtime.process.ProcessExit;
+import io.kvorum.node.storage.rocksdb.RocksStore;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.locks.LockSupport;
@@ -30,7 +31,7 @@ public final class HeldMain {
       db.put(new byte[1], new byte[1]);
       db.flush(flush);
       listener.called.await();
-      ProcessEnd.now(EXIT_CODE);
+      ProcessExit.now(EXIT_CODE);
     }
   }
 

@@ -1,7 +1,5 @@
 package io.kvorum.node.server;
 
-import io.kvorum.node.server.config.NodeConfig;
-
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
@@ -13,12 +11,20 @@ import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.WatchGrpc;
-import io.kvorum.node.server.MemberConfig.Founding;
-import io.kvorum.node.server.MemberConfig.NamedMember;
-import io.kvorum.node.server.config.AuthSettings;
-import io.kvorum.node.server.config.TokenSpec;
-import io.kvorum.node.server.http.HttpPages;
+import io.kvorum.node.runtime.config.AuthSettings;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.Retention;
+import io.kvorum.node.runtime.config.TokenSpec;
+import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.server.config.MemberConfig.Founding;
+import io.kvorum.node.server.config.MemberConfig.NamedMember;
+import io.kvorum.node.server.front.ClientFront;
+import io.kvorum.node.server.member.Member;
+import io.kvorum.node.server.member.RunningMember;
 import io.kvorum.node.server.peer.PeerPort;
+import io.kvorum.node.server.stage.MemberEvents;
+import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Loopback;
 import java.io.IOException;
@@ -258,7 +264,7 @@ public final class LocalCluster implements AutoCloseable {
       return running != null && running.status().standing().leader();
     }
 
-    MemberStatus status() {
+    LocalStatus status() {
       return running().status();
     }
 
@@ -359,7 +365,7 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     @Override
-    public void open(List<ServerServiceDefinition> services, HttpPages v2, MemberStatus status) {
+    public void open(List<ServerServiceDefinition> services, HttpPages v2, LocalStatus status) {
       this.services = List.copyOf(services);
       NettyServerBuilder builder = NettyServerBuilder.forAddress(address).directExecutor();
       services.forEach(builder::addService);

@@ -1,7 +1,5 @@
 package io.kvorum.node.server;
 
-import io.kvorum.node.server.config.NodeConfig;
-
 import static io.kvorum.node.server.Calls.bytes;
 import static io.kvorum.node.server.Calls.delete;
 import static io.kvorum.node.server.Calls.errorOf;
@@ -22,6 +20,8 @@ import io.kvorum.node.proto.etcd.DowngradeResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.testkit.Await;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -276,7 +276,7 @@ final class ProcessTest {
 
   /// A process without a store, which ends or hangs as it is asked to.
   private Program.Launch trial(String address) {
-    return java(List.of(), TrialMain.class, flags(address)).with(alone(address));
+    return java(List.of(), FakeMemberMain.class, flags(address)).with(alone(address));
   }
 
   private static String alone(String address) {

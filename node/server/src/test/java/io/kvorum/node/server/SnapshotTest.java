@@ -1,7 +1,5 @@
 package io.kvorum.node.server;
 
-import io.kvorum.node.server.config.NodeConfig;
-
 import static io.kvorum.node.server.Calls.get;
 import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,6 +8,8 @@ import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.testkit.Await;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,30 +1,26 @@
 package io.kvorum.node.server;
 
-import io.kvorum.node.server.config.NodeConfig;
-import io.kvorum.node.server.config.RelayConfig;
-import io.kvorum.node.server.grpcproxy.GrpcProxy;
-import java.nio.file.FileSystem;
-import java.nio.file.FileSystems;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.proxy.grpc.GrpcProxy;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.ProxyConfig;
 import java.io.IOException;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.constantpool.MemberRefEntry;
 import java.lang.classfile.constantpool.PoolEntry;
-import java.lang.reflect.Field;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
-import java.net.URISyntaxException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -45,7 +41,7 @@ final class UsedSettingsTest {
     }
     var records = new LinkedHashSet<Class<?>>();
     collect(NodeConfig.class, records);
-    collect(RelayConfig.class, records);
+    collect(ProxyConfig.class, records);
     assertThat(records).hasSizeGreaterThan(10);
     var unread = new TreeSet<String>();
     for (Class<?> type : records) {

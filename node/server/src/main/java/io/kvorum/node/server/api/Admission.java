@@ -8,6 +8,7 @@ import io.kvorum.node.core.kv.Quota;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
+import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.stage.PendingCall;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -25,9 +26,9 @@ public final class Admission {
   }
 
   /// Proposes the command for the call that is being handled, or refuses it.
-  public void propose(Command command, Unary<?> call) {
+  public void propose(Command command, UnaryCall<?> call) {
     if (backend.accounts().enabled()) {
-      propose(command, Caller.Credentials.current(), call);
+      propose(command, ClientIdentity.Credentials.current(), call);
     } else {
       admit(command, call);
     }
@@ -35,14 +36,14 @@ public final class Admission {
 
   /// Proposes the command on behalf of a caller, or refuses it. Whether the caller may is decided
   /// where the command is applied.
-  public void propose(Command command, Caller.Credentials credentials, Unary<?> call) {
+  public void propose(Command command, ClientIdentity.Credentials credentials, UnaryCall<?> call) {
     if (!backend.accounts().enabled()) {
       admit(command, call);
       return;
     }
     switch (credentials.caller()) {
-      case Caller.BadToken _ -> call.fail(ApiError.INVALID_AUTH_TOKEN);
-      case Caller.Known(Identity identity) -> {
+      case ClientIdentity.BadToken _ -> call.fail(ApiError.INVALID_AUTH_TOKEN);
+      case ClientIdentity.Known(Identity identity) -> {
         if (identity.equals(Identity.NOBODY)) {
           call.fail(ApiError.USER_EMPTY);
         } else {
@@ -53,7 +54,7 @@ public final class Admission {
   }
 
   /// Proposes a command that needs no identity.
-  public void admit(Command command, Unary<?> call) {
+  public void admit(Command command, UnaryCall<?> call) {
     long cost = Quota.cost(command);
     if (cost > 0 && isOverQuota(cost)) {
       raiseAlarm();

@@ -5,6 +5,7 @@ import io.kvorum.node.core.kv.AuthRefusal;
 import io.kvorum.node.core.kv.Outcome;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.MembershipRefusal;
+import io.kvorum.node.runtime.rpc.ApiError;
 
 /// How the failures of the core look to clients: the one place that knows.
 public final class ApiErrors {

@@ -7,8 +7,9 @@ import io.kvorum.node.core.kv.PageCounts;
 import io.kvorum.node.core.kv.View;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.Request;
-import io.kvorum.node.server.MemberStatus;
 import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.server.status.LocalStatus;
+import io.kvorum.node.server.status.MemberCounters;
 import java.util.List;
 
 /// The member as its services use it; callable from any thread, and never blocking.
@@ -50,12 +51,12 @@ public interface Backend {
   PageCounts pageCounts();
 
   /// The memory of answers that are read or sent.
-  AnswerMemory answerMemory();
+  ResponseMemory answerMemory();
 
-  /// Hands a request to the agreement stage; it is answered in any case.
+  /// Hands a request to the Raft stage; it is answered in any case.
   void submit(Request request);
 
-  /// Hands a command of the member's own to the agreement stage; users' rights do not limit it.
+  /// Hands a command of the member's own to the Raft stage; users' rights do not limit it.
   void propose(Command command, PendingCall call);
 
   /// The same, valid in this term only: no other leader takes it up.
@@ -73,7 +74,7 @@ public interface Backend {
 
   List<Alarm> alarms();
 
-  MemberStatus.Standing standing();
+  LocalStatus.Standing standing();
 
-  Counters counters();
+  MemberCounters counters();
 }

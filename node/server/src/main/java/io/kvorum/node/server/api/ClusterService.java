@@ -23,6 +23,7 @@ import io.kvorum.node.proto.etcd.MemberRemoveResponse;
 import io.kvorum.node.proto.etcd.MemberUpdateRequest;
 import io.kvorum.node.proto.etcd.MemberUpdateResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
+import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -146,7 +147,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> client) {
     var list =
-        new Unary<>(backend, client) {
+        new UnaryCall<>(backend, client) {
           @Override
           protected void succeeded(Answer answer) {
             respond(
@@ -176,7 +177,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     backend.submit(new Request.ChangeMembership(ids.next(), request, call));
   }
 
-  private static class Change<T> extends Unary<T> {
+  private static class Change<T> extends UnaryCall<T> {
     private final Response<T> response;
 
     Change(Backend backend, StreamObserver<T> client, Response<T> response) {

@@ -4,6 +4,7 @@ import io.kvorum.node.core.kv.Bytes;
 import io.kvorum.node.core.kv.RecordChange;
 import io.kvorum.node.core.kv.View;
 import io.kvorum.node.proto.etcd.DowngradeRequest;
+import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -20,7 +21,7 @@ public final class DowngradeJob {
   private DowngradeJob() {}
 
   /// What is to be done about a request.
-  sealed interface Decision {
+  public sealed interface Decision {
     record Refused(ApiError error) implements Decision {}
 
     /// Nothing but to say yes.
@@ -38,7 +39,7 @@ public final class DowngradeJob {
   /// Decides by the state behind the request's own read barrier.
   ///
   /// @param clusterVersion such as 3.6; empty while there is none
-  static Decision decide(
+  public static Decision decide(
       DowngradeRequest request, String clusterVersion, Optional<String> inFlight) {
     return switch (request.getAction()) {
       case VALIDATE -> validate(request, clusterVersion, inFlight);

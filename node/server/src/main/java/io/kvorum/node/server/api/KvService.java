@@ -26,6 +26,7 @@ import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.RangeStreamResponse;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
+import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +63,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     }
     RangeQuery query = readable.get();
     var read =
-        new Reading<>(backend, client) {
+        new ViewRead<>(backend, client) {
           @Override
           protected long maxRows(View view) {
             return view.maxRowsOf(query);
@@ -204,7 +205,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     }
   }
 
-  private static TxnResponse txnResponse(Unary<TxnResponse> call, Outcome.Success success) {
+  private static TxnResponse txnResponse(UnaryCall<TxnResponse> call, Outcome.Success success) {
     if (success instanceof Outcome.TxnDone done) {
       return ResponseWriter.txn(call.header(done.revision()), done);
     }
@@ -218,7 +219,7 @@ public final class KvService extends KVGrpc.KVImplBase {
       return;
     }
     var read =
-        new Reading<>(backend, client) {
+        new ViewRead<>(backend, client) {
           @Override
           protected long maxRows(View view) {
             return view.maxRowsOf(txn);
@@ -251,7 +252,7 @@ public final class KvService extends KVGrpc.KVImplBase {
   public void compact(CompactionRequest request, StreamObserver<CompactionResponse> client) {
     propose(
         new Command.Compact(request.getRevision()),
-        new Unary<>(backend, client) {
+        new UnaryCall<>(backend, client) {
           @Override
           protected void succeeded(Answer answer) {
             if (request.getPhysical()) {
@@ -262,13 +263,14 @@ public final class KvService extends KVGrpc.KVImplBase {
           }
 
           private void done() {
-            respond(CompactionResponse.newBuilder().setHeader(Headers.now(backend)).build());
+            respond(
+                CompactionResponse.newBuilder().setHeader(ResponseHeaders.now(backend)).build());
           }
         });
   }
 
   /// A command that was applied.
-  private abstract static class Writing<T> extends Unary<T> {
+  private abstract static class Writing<T> extends UnaryCall<T> {
     private final long beganNanos = System.nanoTime();
 
     Writing(Backend backend, StreamObserver<T> client) {
@@ -288,12 +290,12 @@ public final class KvService extends KVGrpc.KVImplBase {
     }
   }
 
-  private void propose(Command command, Unary<?> call) {
+  private void propose(Command command, UnaryCall<?> call) {
     Optional<Outcome.Failure> refusal = CommandCheck.refusal(command, maxTxnOperations);
     if (refusal.isPresent()) {
       call.fail(ApiErrors.of(refusal.get()));
     } else if (command instanceof Command.Txn txn && !TxnWork.of(txn).isSlight()) {
-      Caller.Credentials credentials = Caller.Credentials.current();
+      ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
       if (!backend
           .answerMemory()
           .offer(
@@ -309,7 +311,8 @@ public final class KvService extends KVGrpc.KVImplBase {
 
   /// On a slow reader. Rights are decided where the transaction is applied; here it is enough that
   /// strangers cost nothing.
-  private void proposeIfAffordable(Command.Txn txn, Caller.Credentials credentials, Unary<?> call) {
+  private void proposeIfAffordable(
+      Command.Txn txn, ClientIdentity.Credentials credentials, UnaryCall<?> call) {
     if (!call.isOpen()) {
       return;
     }

@@ -2,6 +2,7 @@ package io.kvorum.node.server.api;
 
 import io.grpc.Context;
 import io.grpc.Status;
+import io.kvorum.node.runtime.rpc.ApiError;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
@@ -33,7 +34,7 @@ public final class OpenStreams {
         new Stream(
             current == null ? ImmediateEventExecutor.INSTANCE : current,
             end,
-            CallGate.LEADER_REQUIRED.get(Context.current()));
+            PreconditionInterceptor.LEADER_REQUIRED.get(Context.current()));
     streams.add(stream);
     // Read behind the addition: either the end of all sees the call, or this sees the end.
     if (stopped) {

@@ -12,6 +12,7 @@ import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.RangeStreamResponse;
+import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// A range that is answered piece by piece, all at the revision of the first one.
@@ -20,7 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// that is worth a message. A piece is read when the connection has room for it, and nothing of the
 /// store is held meanwhile: a client that stops reading costs no more than the place where it is.
 /// If the revision is compacted before it goes on, the stream ends with that error.
-final class RangeStream extends Unary<RangeStreamResponse> {
+final class RangeStream extends UnaryCall<RangeStreamResponse> {
   private static final int FIRST_KEYS = 10;
 
   /// What a message should come to: far above its overhead, below every client's limit.
@@ -30,7 +31,7 @@ final class RangeStream extends Unary<RangeStreamResponse> {
   private static final long MAX_PIECE_BYTES = 8 << 20;
 
   private final ServerCallStreamObserver<RangeStreamResponse> call;
-  private final Caller caller = Caller.Credentials.current().caller();
+  private final ClientIdentity caller = ClientIdentity.Credentials.current().caller();
   private final long limit;
 
   /// Whether nobody reads: the next turn begins when the connection has room.

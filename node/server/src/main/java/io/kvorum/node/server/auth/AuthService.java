@@ -50,13 +50,13 @@ import io.kvorum.node.proto.etcd.AuthUserRevokeRoleResponse;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.AuthenticateResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
+import io.kvorum.node.runtime.logging.RefusalLog;
+import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Admission;
-import io.kvorum.node.server.api.ApiError;
 import io.kvorum.node.server.api.Backend;
-import io.kvorum.node.server.api.Caller;
+import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.api.ResponseWriter;
-import io.kvorum.node.server.api.Unary;
-import io.kvorum.node.server.logging.Refusals;
+import io.kvorum.node.server.api.UnaryCall;
 import java.net.SocketAddress;
 import java.util.Optional;
 import java.util.function.Function;
@@ -70,9 +70,9 @@ final class AuthService extends AuthGrpc.AuthImplBase {
   private final Backend backend;
   private final Admission admission;
   private final Passwords passwords;
-  private final Tokens tokens;
+  private final TokenProvider tokens;
 
-  AuthService(Backend backend, Admission admission, Passwords passwords, Tokens tokens) {
+  AuthService(Backend backend, Admission admission, Passwords passwords, TokenProvider tokens) {
     this.backend = backend;
     this.admission = admission;
     this.passwords = passwords;
@@ -82,8 +82,8 @@ final class AuthService extends AuthGrpc.AuthImplBase {
   // ---- Changes
 
   /// A change whose answer is its header.
-  private <T> Unary<T> change(StreamObserver<T> client, Function<ResponseHeader, T> response) {
-    return new Unary<>(backend, client) {
+  private <T> UnaryCall<T> change(StreamObserver<T> client, Function<ResponseHeader, T> response) {
+    return new UnaryCall<>(backend, client) {
       @Override
       protected void succeeded(Answer answer) {
         if (answer instanceof Answer.Applied(Outcome.AccountsChanged(long revision))) {
@@ -111,7 +111,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
 
   @Override
   public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> client) {
-    Unary<AuthUserAddResponse> call =
+    UnaryCall<AuthUserAddResponse> call =
         change(client, header -> AuthUserAddResponse.newBuilder().setHeader(header).build());
     if (request.getOptions().getNoPassword()) {
       admission.propose(new AuthCommand.UserAdd(request.getName(), "", true), call);
@@ -137,8 +137,8 @@ final class AuthService extends AuthGrpc.AuthImplBase {
 
   /// Proposes a command with a password's hash. Who may not give it is refused before the work of
   /// hashing is done.
-  private void hashed(String password, Unary<?> call, Function<String, AuthCommand> command) {
-    Caller.Credentials credentials = Caller.Credentials.current();
+  private void hashed(String password, UnaryCall<?> call, Function<String, AuthCommand> command) {
+    ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
     ApiError refusal = credentials.caller().refusal(backend.accounts(), Access::root);
     if (refusal != null) {
       call.fail(refusal);
@@ -195,7 +195,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
   public void roleGrantPermission(
       AuthRoleGrantPermissionRequest request,
       StreamObserver<AuthRoleGrantPermissionResponse> client) {
-    Unary<AuthRoleGrantPermissionResponse> call =
+    UnaryCall<AuthRoleGrantPermissionResponse> call =
         change(
             client,
             header -> AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build());
@@ -242,12 +242,12 @@ final class AuthService extends AuthGrpc.AuthImplBase {
   // ---- Reads
 
   /// A read of the accounts as fresh as a linearizable read of keys.
-  abstract static class Reading<T> extends Unary<T> {
-    private final Caller caller;
+  abstract static class Reading<T> extends UnaryCall<T> {
+    private final ClientIdentity caller;
 
     Reading(Backend backend, StreamObserver<T> client) {
       super(backend, client);
-      caller = Caller.Credentials.current().caller();
+      caller = ClientIdentity.Credentials.current().caller();
     }
 
     abstract T response(Accounts accounts, ResponseHeader header);
@@ -278,7 +278,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
       Accounts accounts = backend.accounts();
       ApiError refusal = caller.refusal(accounts, Access::root);
       if (refusal != null
-          && caller instanceof Caller.Known(Identity identity)
+          && caller instanceof ClientIdentity.Known(Identity identity)
           && !identity.user().isEmpty()
           && accounts.user(identity.user()).isPresent()
           && isOwn(identity, accounts)) {
@@ -408,7 +408,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
 
   /// One attempt: the accounts are read fresh, the password is compared, and the log takes the
   /// token if the accounts are still the same.
-  private final class SignIn extends Unary<AuthenticateResponse> {
+  private final class SignIn extends UnaryCall<AuthenticateResponse> {
     private final AuthenticateRequest request;
     private final StreamObserver<AuthenticateResponse> client;
     private final @Nullable SocketAddress remote;
@@ -465,12 +465,12 @@ final class AuthService extends AuthGrpc.AuthImplBase {
 
     /// @param cause for the log: strangers are not told whether there is such a user
     private void reject(ApiError error, String cause) {
-      Refusals.LOGINS.note(remote, cause + ", user " + request.getName());
+      RefusalLog.LOGINS.note(remote, cause + ", user " + request.getName());
       fail(error);
     }
 
     private void propose(long authRevision) {
-      Tokens.Draft draft;
+      TokenProvider.Draft draft;
       try {
         draft = tokens.draft();
       } catch (UnsupportedOperationException verifiesOnly) {
@@ -479,7 +479,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
       }
       admission.admit(
           new AuthCommand.Authenticate(request.getName(), draft.digest(), authRevision),
-          new Unary<>(backend, client) {
+          new UnaryCall<>(backend, client) {
             @Override
             protected void answered(Answer answer) {
               boolean stale =

@@ -4,12 +4,12 @@ import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.kvorum.node.core.kv.View;
+import io.kvorum.node.runtime.config.AuthSettings;
+import io.kvorum.node.runtime.config.TokenSpec;
 import io.kvorum.node.server.api.Admission;
 import io.kvorum.node.server.api.Backend;
-import io.kvorum.node.server.config.AuthSettings;
-import io.kvorum.node.server.config.TokenSpec;
 import io.kvorum.node.server.stage.StateObserver;
-import io.kvorum.node.server.stage.Waits;
+import io.kvorum.node.server.stage.StateWaiters;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -18,9 +18,9 @@ public final class Authentication implements AutoCloseable {
   private final Backend backend;
   private final Passwords passwords;
   private final SimpleTokens simple;
-  private final Tokens tokens;
-  private final Waits entries;
-  private final ServerInterceptor door;
+  private final TokenProvider tokens;
+  private final StateWaiters entries;
+  private final ServerInterceptor interceptor;
 
   /// @param timeoutMillis how long a call waits for its token to become known here
   /// @param appliedIndex of the state that the member starts with
@@ -36,13 +36,14 @@ public final class Authentication implements AutoCloseable {
               new JwtTokens(jwt, JwtKeys.read(jwt), () -> System.currentTimeMillis() / 1_000);
         };
     long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-    entries = new Waits(timeoutNanos, System::nanoTime, View::appliedIndex, simple::heardIndex);
-    door = new Door(backend, tokens, settings.certificateNames(), entries);
+    entries =
+        new StateWaiters(timeoutNanos, System::nanoTime, View::appliedIndex, simple::heardIndex);
+    interceptor = new AuthInterceptor(backend, tokens, settings.certificateNames(), entries);
   }
 
   /// What every call passes.
-  public ServerInterceptor door() {
-    return door;
+  public ServerInterceptor interceptor() {
+    return interceptor;
   }
 
   /// In this order: a call that waited for its token finds it.

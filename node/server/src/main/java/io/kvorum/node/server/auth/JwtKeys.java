@@ -1,10 +1,9 @@
 package io.kvorum.node.server.auth;
 
-
-import io.kvorum.node.server.config.SignMethod;
-import io.kvorum.node.server.config.StartFailure;
-import io.kvorum.node.server.config.TokenSpec;
-import io.kvorum.node.server.tls.PemFile;
+import io.kvorum.node.net.tls.PemFile;
+import io.kvorum.node.runtime.config.SignMethod;
+import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.runtime.config.TokenSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,11 +41,17 @@ final class JwtKeys {
       return new JwtKeys(spec.method(), secret, secret);
     }
     String file = spec.privateKeyFile();
-    PrivateKey signing = file.isEmpty() ? null : PemFile.read("--auth-token priv-key", file, StartFailure::configuration).key();
+    PrivateKey signing =
+        file.isEmpty()
+            ? null
+            : PemFile.read("--auth-token priv-key", file, StartFailure::configuration).key();
     PublicKey verifying =
         spec.publicKeyFile().isEmpty()
-            ? PemFile.read("--auth-token priv-key", file, StartFailure::configuration).publicKeyOfPrivate()
-            : PemFile.read("--auth-token pub-key", spec.publicKeyFile(), StartFailure::configuration).publicKey();
+            ? PemFile.read("--auth-token priv-key", file, StartFailure::configuration)
+                .publicKeyOfPrivate()
+            : PemFile.read(
+                    "--auth-token pub-key", spec.publicKeyFile(), StartFailure::configuration)
+                .publicKey();
     var keys = new JwtKeys(spec.method(), signing, verifying);
     keys.requireFit();
     return keys;

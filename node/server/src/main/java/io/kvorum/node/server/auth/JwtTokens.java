@@ -9,7 +9,7 @@ import io.kvorum.node.core.kv.Accounts;
 import io.kvorum.node.core.kv.Bytes;
 import io.kvorum.node.core.kv.Identity;
 import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.server.config.TokenSpec;
+import io.kvorum.node.runtime.config.TokenSpec;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.function.LongSupplier;
@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
 /// disabled, as every token.
 ///
 /// The algorithm is the configured one; what a token's own header says must be the same.
-final class JwtTokens implements Tokens {
+final class JwtTokens implements TokenProvider {
   private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
   private static final Base64.Decoder DECODER = Base64.getUrlDecoder();
 

@@ -22,7 +22,7 @@ import java.util.function.LongSupplier;
 /// have not been shown to it for their time to live, or when it stops.
 ///
 /// The log holds digests only: who can read it can't act for a user.
-final class SimpleTokens implements Tokens, StateObserver {
+final class SimpleTokens implements TokenProvider, StateObserver {
   private static final int LETTERS = 16;
   private static final String ALPHABET = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
   private static final int MAX_INDEX_DIGITS = 19;

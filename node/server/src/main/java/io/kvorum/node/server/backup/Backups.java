@@ -7,8 +7,8 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.node.core.bolt.BoltImage;
 import io.kvorum.node.core.kv.View;
 import io.kvorum.node.proto.etcd.SnapshotResponse;
-import io.kvorum.node.server.api.Timings;
-import io.kvorum.node.server.snapshot.StateHome;
+import io.kvorum.node.server.snapshot.StateHolder;
+import io.kvorum.node.server.status.DurationHistogram;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.concurrent.Semaphore;
@@ -43,11 +43,11 @@ public final class Backups {
   private static final long STALL_MILLIS = 300_000;
 
   private final String apiVersion;
-  private final Timings timings;
+  private final DurationHistogram timings;
   private final Semaphore free = new Semaphore(MAX_STREAMS);
 
   /// @param timings of backups that were sent to their end
-  public Backups(String apiVersion, Timings timings) {
+  public Backups(String apiVersion, DurationHistogram timings) {
     this.apiVersion = apiVersion;
     this.timings = timings;
   }
@@ -72,7 +72,7 @@ public final class Backups {
   private void run(View view, ServerCallStreamObserver<SnapshotResponse> call, Semaphore wakeUp) {
     try (view) {
       long began = System.nanoTime();
-      var buckets = new EtcdBuckets(view, StateHome.cluster(view), apiVersion).all();
+      var buckets = new EtcdBuckets(view, StateHolder.cluster(view), apiVersion).all();
       BoltImage image = BoltImage.layOut(buckets);
       LOG.info("sends a backup of {} bytes at revision {}", image.sizeBytes(), view.revision());
       var stream = new Stream(call, wakeUp, image.sizeBytes());

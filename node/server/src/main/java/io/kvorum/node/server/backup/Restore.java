@@ -9,15 +9,15 @@ import io.kvorum.node.core.kv.KvStore;
 import io.kvorum.node.core.kv.Lease;
 import io.kvorum.node.core.log.LogIdentity;
 import io.kvorum.node.core.log.LogOptions;
-import io.kvorum.node.server.MemberConfig;
+import io.kvorum.node.runtime.config.ExitCode;
+import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.server.bootstrap.DataDirectory;
 import io.kvorum.node.server.bootstrap.RestoredMember;
-import io.kvorum.node.server.config.ExitCode;
-import io.kvorum.node.server.config.StartFailure;
-import io.kvorum.node.server.log.LogKeeper;
-import io.kvorum.node.server.snapshot.FirstEntries;
-import io.kvorum.node.server.snapshot.StateHome;
-import io.kvorum.node.server.store.StoreSettings;
+import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.server.snapshot.InitialState;
+import io.kvorum.node.server.snapshot.StateHolder;
+import io.kvorum.node.storage.log.DiskLog;
+import io.kvorum.node.storage.rocksdb.StoreSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -105,11 +105,11 @@ public final class Restore {
     try (DataDirectory directory =
         DataDirectory.open(options.dataDirectory(), options.logDirectory())) {
       MemberConfig.Folders folders = directory.folders();
-      var home = new StateHome(folders.state(), StoreSettings.DEFAULT, _ -> {});
+      var home = new StateHolder(folders.state(), StoreSettings.DEFAULT, _ -> {});
       Restored restored;
       try {
         restored = fill(file, home.current().store());
-        FirstEntries.found(
+        InitialState.found(
             Kv.open(home.current().store()), home.current().store(), member.founders());
       } finally {
         home.close();
@@ -220,6 +220,6 @@ public final class Restore {
 
   private void createLog(Path folder) {
     var identity = new LogIdentity(member.identity().clusterId(), member.identity().memberId());
-    LogKeeper.create(folder, LogOptions.DEFAULT, identity, FirstEntries.FOUNDED).close();
+    DiskLog.create(folder, LogOptions.DEFAULT, identity, InitialState.FOUNDED).close();
   }
 }

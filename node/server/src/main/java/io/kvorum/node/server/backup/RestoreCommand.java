@@ -1,9 +1,9 @@
 package io.kvorum.node.server.backup;
 
+import io.kvorum.node.runtime.config.ExitCode;
+import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.runtime.config.Url;
 import io.kvorum.node.server.bootstrap.RestoredMember;
-import io.kvorum.node.server.config.ExitCode;
-import io.kvorum.node.server.config.StartFailure;
-import io.kvorum.node.server.config.Url;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

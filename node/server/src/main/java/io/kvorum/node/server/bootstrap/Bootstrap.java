@@ -1,20 +1,20 @@
 package io.kvorum.node.server.bootstrap;
 
-import static io.kvorum.node.server.config.StartFailure.configuration;
+import static io.kvorum.node.runtime.config.StartFailure.configuration;
 
-import io.kvorum.node.server.MemberConfig;
-import io.kvorum.node.server.MemberConfig.Founding;
-import io.kvorum.node.server.MemberConfig.NamedMember;
-import io.kvorum.node.server.config.Discovery;
-import io.kvorum.node.server.config.ExitCode;
-import io.kvorum.node.server.config.NodeConfig;
-import io.kvorum.node.server.config.StartFailure;
-import io.kvorum.node.server.config.Url;
-import io.kvorum.node.server.discovery.Candidate;
-import io.kvorum.node.server.discovery.FounderSearch;
-import io.kvorum.node.server.discovery.RecordSearch;
+import io.kvorum.node.runtime.config.DiscoveryConfig;
+import io.kvorum.node.runtime.config.ExitCode;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.server.config.MemberConfig.Founding;
+import io.kvorum.node.server.config.MemberConfig.NamedMember;
+import io.kvorum.node.server.discovery.DiscoveredMember;
+import io.kvorum.node.server.discovery.SrvDiscovery;
+import io.kvorum.node.server.discovery.TokenDiscovery;
 import io.kvorum.node.server.peer.ClusterProbe.Answer;
-import io.kvorum.node.server.peer.ClusterView;
+import io.kvorum.node.server.peer.DescribedCluster;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ public final class Bootstrap {
   private final DataDirectory directory;
   private final Peers peers;
   private final UrlComparison comparison;
-  private final Inquiry.Patience patience;
+  private final ClusterInquiry.Patience patience;
   private final Finder finder;
 
   Bootstrap(
@@ -40,7 +40,7 @@ public final class Bootstrap {
       DataDirectory directory,
       Peers peers,
       UrlComparison comparison,
-      Inquiry.Patience patience,
+      ClusterInquiry.Patience patience,
       Finder finder) {
     this.config = config;
     this.directory = directory;
@@ -56,7 +56,7 @@ public final class Bootstrap {
         directory,
         peers,
         UrlComparison.ofThisMachine(),
-        Inquiry.Patience.USUAL,
+        ClusterInquiry.Patience.USUAL,
         Bootstrap::find);
   }
 
@@ -73,18 +73,18 @@ public final class Bootstrap {
   @FunctionalInterface
   interface Finder {
     /// All of them and this one, as in `--initial-cluster`.
-    String find(Discovery discovery, Candidate self);
+    String find(DiscoveryConfig discovery, DiscoveredMember self);
   }
 
-  private static String find(Discovery discovery, Candidate self) {
+  private static String find(DiscoveryConfig discovery, DiscoveredMember self) {
     return switch (discovery) {
-      case Discovery.Http http -> found(FounderSearch.at(http), self);
-      case Discovery.Registry registry -> found(FounderSearch.at(registry), self);
-      case Discovery.Dns dns -> RecordSearch.ofThisMachine().find(dns, self);
+      case DiscoveryConfig.Http http -> found(TokenDiscovery.at(http), self);
+      case DiscoveryConfig.Registry registry -> found(TokenDiscovery.at(registry), self);
+      case DiscoveryConfig.Dns dns -> SrvDiscovery.ofThisMachine().find(dns, self);
     };
   }
 
-  private static String found(FounderSearch search, Candidate self) {
+  private static String found(TokenDiscovery search, DiscoveredMember self) {
     try (search) {
       return search.find(self);
     }
@@ -176,7 +176,7 @@ public final class Bootstrap {
     if (!config.cluster().joining()) {
       return new Decision(identity, new Founding.Found(cluster.founders()));
     }
-    for (Answer.Known known : ask(cluster, new Inquiry.Purpose.Find()).known()) {
+    for (Answer.Known known : ask(cluster, new ClusterInquiry.Purpose.Find()).known()) {
       if (known.view().clusterId() == identity.clusterId()) {
         return new Decision(identity, new Founding.Join(known.view().members()));
       }
@@ -200,20 +200,21 @@ public final class Bootstrap {
     return cluster;
   }
 
-  private InitialCluster discovered(Discovery discovery) {
-    if (config.cluster().joining() && !(discovery instanceof Discovery.Dns)) {
+  private InitialCluster discovered(DiscoveryConfig discovery) {
+    if (config.cluster().joining() && !(discovery instanceof DiscoveryConfig.Dns)) {
       throw configuration(
           "discovery URL should not be set when joining existing initial cluster: list its members"
               + " with --initial-cluster");
     }
     String token =
         switch (discovery) {
-          case Discovery.Http(URI url, _) -> url.toString();
-          case Discovery.Registry registry -> registry.token();
-          case Discovery.Dns _ -> config.cluster().token();
+          case DiscoveryConfig.Http(URI url, _) -> url.toString();
+          case DiscoveryConfig.Registry registry -> registry.token();
+          case DiscoveryConfig.Dns _ -> config.cluster().token();
         };
     List<Url> urls = config.cluster().advertisePeerUrls();
-    var self = new Candidate(MemberIds.text(MemberIds.member(urls, token)), config.name(), urls);
+    var self =
+        new DiscoveredMember(MemberIds.text(MemberIds.member(urls, token)), config.name(), urls);
     return InitialCluster.parse(finder.find(discovery, self), token);
   }
 
@@ -222,7 +223,7 @@ public final class Bootstrap {
     long clusterId = cluster.clusterId();
     long memberId = cluster.memberId(config.name());
     peers.tellFounding(clusterId);
-    for (Answer.Known known : ask(cluster, new Inquiry.Purpose.Found(clusterId)).known()) {
+    for (Answer.Known known : ask(cluster, new ClusterInquiry.Purpose.Found(clusterId)).known()) {
       requireUnstarted(known.view(), clusterId, memberId, known.from());
     }
     return new Decision(
@@ -230,11 +231,12 @@ public final class Bootstrap {
         new Founding.Found(cluster.founders()));
   }
 
-  private Inquiry.Findings ask(InitialCluster cluster, Inquiry.Purpose purpose) {
-    return new Inquiry(peers, cluster, config.name(), purpose).make(patience);
+  private ClusterInquiry.Findings ask(InitialCluster cluster, ClusterInquiry.Purpose purpose) {
+    return new ClusterInquiry(peers, cluster, config.name(), purpose).make(patience);
   }
 
-  private static void requireUnstarted(ClusterView view, long clusterId, long memberId, URI from) {
+  private static void requireUnstarted(
+      DescribedCluster view, long clusterId, long memberId, URI from) {
     requireNotRemoved(view, memberId);
     if (view.clusterId() != clusterId) {
       throw configuration(
@@ -263,7 +265,7 @@ public final class Bootstrap {
   }
 
   private Decision join(InitialCluster cluster) {
-    Inquiry.Findings found = ask(cluster, new Inquiry.Purpose.Find());
+    ClusterInquiry.Findings found = ask(cluster, new ClusterInquiry.Purpose.Find());
     if (found.known().isEmpty()) {
       throw configuration(
           "cannot fetch cluster info from peer urls: could not retrieve cluster information"
@@ -296,7 +298,7 @@ public final class Bootstrap {
     return decisions.getFirst();
   }
 
-  private Decision joined(InitialCluster cluster, ClusterView view) {
+  private Decision joined(InitialCluster cluster, DescribedCluster view) {
     requireNoEarlierLife(cluster, view);
     NamedMember self = matched(cluster, view);
     requireNotRemoved(view, self.memberId());
@@ -310,7 +312,7 @@ public final class Bootstrap {
 
   /// Who had this member's URLs and ran was this member. It is told so whatever else is wrong: the
   /// flags may be those it once joined with, when the cluster had other members.
-  private void requireNoEarlierLife(InitialCluster cluster, ClusterView view) {
+  private void requireNoEarlierLife(InitialCluster cluster, DescribedCluster view) {
     List<String> own = cluster.urls(config.name()).stream().map(Url::text).toList();
     for (NamedMember member : view.members()) {
       if (!member.name().isEmpty() && own.stream().anyMatch(member.peerUrls()::contains)) {
@@ -320,7 +322,7 @@ public final class Bootstrap {
   }
 
   /// This member in the live list. Every live member must be named in the flags, by its URLs.
-  private NamedMember matched(InitialCluster cluster, ClusterView view) {
+  private NamedMember matched(InitialCluster cluster, DescribedCluster view) {
     if (view.members().size() != cluster.members().size()) {
       throw configuration(
           "error validating peerURLs "
@@ -353,7 +355,7 @@ public final class Bootstrap {
   }
 
   /// What to do about lists of different lengths.
-  private String advice(InitialCluster cluster, ClusterView view) {
+  private String advice(InitialCluster cluster, DescribedCluster view) {
     var live = view.members().stream().flatMap(member -> member.peerUrls().stream()).toList();
     if (cluster.urls(config.name()).stream().map(Url::text).noneMatch(live::contains)) {
       return "add this member with 'member add' first";
@@ -386,7 +388,7 @@ public final class Bootstrap {
             + ")");
   }
 
-  private static void requireNotRemoved(ClusterView view, long memberId) {
+  private static void requireNotRemoved(DescribedCluster view, long memberId) {
     if (view.removed().contains(memberId)) {
       throw new StartFailure(
           ExitCode.REMOVED,
@@ -398,7 +400,7 @@ public final class Bootstrap {
     }
   }
 
-  private static StartFailure identityLost(long memberId, ClusterView view) {
+  private static StartFailure identityLost(long memberId, DescribedCluster view) {
     return new StartFailure(
         ExitCode.IDENTITY_LOST,
         "member "
@@ -413,7 +415,7 @@ public final class Bootstrap {
     return urls.stream().map(url -> URI.create(url.text())).toList();
   }
 
-  private static String describe(ClusterView view) {
+  private static String describe(DescribedCluster view) {
     var members = new ArrayList<String>();
     view.members()
         .forEach(member ->

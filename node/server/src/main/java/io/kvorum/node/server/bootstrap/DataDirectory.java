@@ -1,8 +1,8 @@
 package io.kvorum.node.server.bootstrap;
 
-import io.kvorum.node.server.MemberConfig;
-import io.kvorum.node.server.config.ExitCode;
-import io.kvorum.node.server.config.StartFailure;
+import io.kvorum.node.runtime.config.ExitCode;
+import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.server.config.MemberConfig;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;

@@ -1,9 +1,9 @@
 package io.kvorum.node.server.bootstrap;
 
-import static io.kvorum.node.server.config.StartFailure.configuration;
+import static io.kvorum.node.runtime.config.StartFailure.configuration;
 
-import io.kvorum.node.server.MemberConfig.NamedMember;
-import io.kvorum.node.server.config.Url;
+import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;

@@ -1,7 +1,7 @@
 package io.kvorum.node.server.bootstrap;
 
-import io.kvorum.node.server.MemberConfig.NamedMember;
-import io.kvorum.node.server.config.Url;
+import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Arrays;

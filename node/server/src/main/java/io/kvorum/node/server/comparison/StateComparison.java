@@ -1,7 +1,5 @@
 package io.kvorum.node.server.comparison;
 
-import io.kvorum.node.server.config.NodeConfig;
-
 import io.kvorum.node.core.kv.Alarm;
 import io.kvorum.node.core.kv.Command;
 import io.kvorum.node.core.kv.Outcome;
@@ -9,9 +7,10 @@ import io.kvorum.node.core.kv.View;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.stage.PendingCall;
-import io.kvorum.node.server.store.StoreFailure;
+import io.kvorum.node.storage.rocksdb.StoreFailure;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.List;
 import java.util.Optional;
@@ -24,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Compares this member's state with those of the others: after a start, after compactions, and
-/// when an alarm accuses it. Lives on the agreement loop.
+/// when an alarm accuses it. Lives on the Raft loop.
 ///
 /// All hash what they have at one revision. Who finds that a majority has another state than itself
 /// raises an alarm and ends, for it would tell its clients what is not so. Who finds that of
@@ -41,13 +40,13 @@ public final class StateComparison {
   private final StateHashes hashes;
   private final PeerHashes peers;
   private final NodeConfig.Comparisons when;
-  private final Schedule schedule;
+  private final ComparisonSchedule schedule;
   private final EventExecutor loop;
   private final Consumer<Throwable> onDifferent;
 
   /// The last comparison, which may be under way.
-  private CompletableFuture<Verdict> latest =
-      CompletableFuture.completedFuture(new Verdict.Unknown());
+  private CompletableFuture<HashVerdict> latest =
+      CompletableFuture.completedFuture(new HashVerdict.Unknown());
 
   /// Whether a comparison has found this member right since an alarm accused it.
   private boolean cleared;
@@ -65,7 +64,7 @@ public final class StateComparison {
     this.hashes = hashes;
     this.peers = peers;
     this.when = when;
-    this.schedule = new Schedule(when, System.nanoTime());
+    this.schedule = new ComparisonSchedule(when, System.nanoTime());
     this.loop = loop;
     this.onDifferent = onDifferent;
   }
@@ -89,11 +88,11 @@ public final class StateComparison {
     var _ = compare().thenAcceptAsync(verdict -> serveAfter(verdict, serve), loop);
   }
 
-  private void serveAfter(Verdict verdict, Runnable serve) {
+  private void serveAfter(HashVerdict verdict, Runnable serve) {
     if (accuses(verdict, self)) {
       return;
     }
-    if (verdict instanceof Verdict.Agreed || !isAccused(backend.alarms())) {
+    if (verdict instanceof HashVerdict.Agreed || !isAccused(backend.alarms())) {
       serve.run();
     } else {
       var _ = loop.schedule(() -> beforeServing(serve), LOOK_MILLIS, TimeUnit.MILLISECONDS);
@@ -108,8 +107,9 @@ public final class StateComparison {
     return new Alarm(member.value(), Alarm.Type.CORRUPT_MEMBER);
   }
 
-  private static boolean accuses(Verdict verdict, MemberId member) {
-    return verdict instanceof Verdict.Agreed(SortedSet<MemberId> wrong) && wrong.contains(member);
+  private static boolean accuses(HashVerdict verdict, MemberId member) {
+    return verdict instanceof HashVerdict.Agreed(SortedSet<MemberId> wrong)
+        && wrong.contains(member);
   }
 
   private void look() {
@@ -139,7 +139,7 @@ public final class StateComparison {
   }
 
   /// Bad news counts when it is found twice. Who asks while others do shares their answer.
-  private CompletableFuture<Verdict> compare() {
+  private CompletableFuture<HashVerdict> compare() {
     if (latest.isDone()) {
       long compacted = compactRevision();
       latest = findSurely().thenApplyAsync(verdict -> concluded(verdict, compacted), loop);
@@ -153,24 +153,25 @@ public final class StateComparison {
     }
   }
 
-  private CompletableFuture<Verdict> findSurely() {
+  private CompletableFuture<HashVerdict> findSurely() {
     return find()
         .thenCompose(first ->
             isQuiet(first)
                 ? CompletableFuture.completedFuture(first)
-                : find().thenApply(second -> second.equals(first) ? first : new Verdict.Unknown()))
-        .exceptionally(_ -> new Verdict.Unknown());
+                : find()
+                    .thenApply(second -> second.equals(first) ? first : new HashVerdict.Unknown()))
+        .exceptionally(_ -> new HashVerdict.Unknown());
   }
 
-  private static boolean isQuiet(Verdict verdict) {
+  private static boolean isQuiet(HashVerdict verdict) {
     return switch (verdict) {
-      case Verdict.Agreed(SortedSet<MemberId> wrong) -> wrong.isEmpty();
-      case Verdict.Torn _ -> false;
-      case Verdict.Unknown _ -> true;
+      case HashVerdict.Agreed(SortedSet<MemberId> wrong) -> wrong.isEmpty();
+      case HashVerdict.Torn _ -> false;
+      case HashVerdict.Unknown _ -> true;
     };
   }
 
-  private CompletableFuture<Verdict> find() {
+  private CompletableFuture<HashVerdict> find() {
     Cluster cluster = backend.cluster();
     return hashes
         .at(0)
@@ -194,25 +195,25 @@ public final class StateComparison {
                         .join()
                         .filter(hashed -> hashed.compactRevision() == own.compactRevision())
                         .ifPresent(hashed -> comparable.put(member, hashed.hash())));
-                return Verdict.of(comparable, cluster.membership().voters());
+                return HashVerdict.of(comparable, cluster.membership().voters());
               });
         });
   }
 
-  private Verdict concluded(Verdict verdict, long compacted) {
+  private HashVerdict concluded(HashVerdict verdict, long compacted) {
     schedule.ended(System.nanoTime(), verdict, compacted);
     switch (verdict) {
-      case Verdict.Agreed(SortedSet<MemberId> wrong) when wrong.contains(self) ->
+      case HashVerdict.Agreed(SortedSet<MemberId> wrong) when wrong.contains(self) ->
           accuse(self, this::end);
-      case Verdict.Agreed(SortedSet<MemberId> wrong) -> {
+      case HashVerdict.Agreed(SortedSet<MemberId> wrong) -> {
         cleared = isAccused(backend.alarms());
         wrong.forEach(member -> accuse(member, () -> {}));
       }
-      case Verdict.Torn _ ->
+      case HashVerdict.Torn _ ->
           LOG.error(
               "the members have different states and no majority agrees on one: compare them by"
                   + " `endpoint hashkv --cluster`, and restore a backup if none can be trusted");
-      case Verdict.Unknown _ -> {}
+      case HashVerdict.Unknown _ -> {}
     }
     return verdict;
   }

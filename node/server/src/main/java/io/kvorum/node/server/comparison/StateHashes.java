@@ -4,7 +4,7 @@ import io.kvorum.node.core.kv.Outcome;
 import io.kvorum.node.core.kv.View;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
-import io.kvorum.node.server.api.ApiError;
+import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.CallFailedException;

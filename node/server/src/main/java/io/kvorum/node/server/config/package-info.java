@@ -1,5 +1,4 @@
-/// What an operator may set, from where (flags, environment, file), and what the member makes of
-/// it.
+/// What a member runs with, once the flags are read and its identity is decided.
 @NullMarked
 package io.kvorum.node.server.config;
 

@@ -1,14 +1,14 @@
 package io.kvorum.node.server.front;
 
-import io.kvorum.node.server.MemberStatus;
-import io.kvorum.node.server.http.HttpAnswer;
+import io.kvorum.node.runtime.http.HttpAnswer;
+import io.kvorum.node.server.status.LocalStatus;
 
 /// `/debug/vars`: a few numbers of process and consensus, under the names that Go programs use.
 final class DebugPage {
 
   private DebugPage() {}
 
-  static HttpAnswer answer(MemberStatus.Standing standing) {
+  static HttpAnswer answer(LocalStatus.Standing standing) {
     Runtime runtime = Runtime.getRuntime();
     long used = runtime.totalMemory() - runtime.freeMemory();
     String memory =
@@ -28,7 +28,7 @@ final class DebugPage {
         "{\n\"memstats\": " + memory + ",\n\"raft.status\": " + raft + "\n}\n");
   }
 
-  private static String role(MemberStatus.Standing standing) {
+  private static String role(LocalStatus.Standing standing) {
     if (standing.leaderId() == 0) {
       return "StateCandidate";
     }

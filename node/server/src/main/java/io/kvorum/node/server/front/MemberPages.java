@@ -1,14 +1,14 @@
 package io.kvorum.node.server.front;
 
-import io.kvorum.node.server.MemberStatus;
-import io.kvorum.node.server.config.Version;
-import io.kvorum.node.server.gateway.Gateway;
-import io.kvorum.node.server.http.CleanPath;
-import io.kvorum.node.server.http.HttpAnswer;
-import io.kvorum.node.server.http.HttpCall;
-import io.kvorum.node.server.http.HttpPages;
+import io.kvorum.node.runtime.config.Version;
+import io.kvorum.node.runtime.http.CleanPath;
+import io.kvorum.node.runtime.http.HttpAnswer;
+import io.kvorum.node.runtime.http.HttpCall;
+import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.metrics.MetricsText;
+import io.kvorum.node.server.gateway.JsonGateway;
 import io.kvorum.node.server.metrics.HealthCounts;
-import io.kvorum.node.server.metrics.MetricsText;
+import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.v2.V2Api;
 import java.util.List;
 import java.util.Locale;
@@ -23,9 +23,9 @@ final class MemberPages implements HttpPages {
 
   private static final String LOG_LEVEL = "/config/local/log";
 
-  private final Health health;
-  private final Checks checks;
-  private final MemberStatus status;
+  private final HealthPage health;
+  private final HealthChecks checks;
+  private final LocalStatus status;
   private final MetricsText metrics;
   private final Scope scope;
 
@@ -41,13 +41,16 @@ final class MemberPages implements HttpPages {
     /// @param gateway null: the API is not served as JSON
     /// @param v2 null: API v2 is not served
     record Clients(
-        List<String> hosts, Origins origins, @Nullable Gateway gateway, @Nullable HttpPages v2)
+        List<String> hosts,
+        CorsOrigins origins,
+        @Nullable JsonGateway gateway,
+        @Nullable HttpPages v2)
         implements Scope {}
   }
 
-  MemberPages(MemberStatus status, HealthCounts counts, MetricsText metrics, Scope scope) {
-    this.health = new Health(status, counts);
-    this.checks = new Checks(status, counts);
+  MemberPages(LocalStatus status, HealthCounts counts, MetricsText metrics, Scope scope) {
+    this.health = new HealthPage(status, counts);
+    this.checks = new HealthChecks(status, counts);
     this.status = status;
     this.metrics = metrics;
     this.scope = scope;
@@ -75,27 +78,27 @@ final class MemberPages implements HttpPages {
   }
 
   @Override
-  public @Nullable Talker talker(HttpCall call) {
+  public @Nullable HandlerFactory handlerFactory(HttpCall call) {
     if (!(scope instanceof Scope.Clients clients)
         || !call.path().equals(CleanPath.of(call))
         || !isAllowed(clients, call)
         || isByWrongUser(clients, call)) {
       return null;
     }
-    Talker talker = null;
-    if (clients.gateway() != null && Gateway.isUnder(call.path())) {
-      talker = clients.gateway().talker(call);
+    HandlerFactory handlerFactory = null;
+    if (clients.gateway() != null && JsonGateway.isUnder(call.path())) {
+      handlerFactory = clients.gateway().handlerFactory(call);
     } else if (clients.v2() != null && V2Api.isUnder(call.path())) {
-      talker = clients.v2().talker(call);
+      handlerFactory = clients.v2().handlerFactory(call);
     } else if (call.path().equals(LOG_LEVEL) && call.method().equals("PUT")) {
-      talker = LogLevelTalk::new;
+      handlerFactory = LogLevelHandler::new;
     }
-    if (talker == null) {
+    if (handlerFactory == null) {
       return null;
     }
-    Talker found = talker;
+    HandlerFactory found = handlerFactory;
     List<Map.Entry<String, String>> origin = clients.origins().headers(call);
-    return origin.isEmpty() ? found : reply -> found.open(new OriginReply(reply, origin));
+    return origin.isEmpty() ? found : reply -> found.open(new CorsReply(reply, origin));
   }
 
   /// Sends who asks for `//health` to `/health`.
@@ -108,17 +111,17 @@ final class MemberPages implements HttpPages {
   /// The API alone, and none for web pages that may not use it: browsers let all pages open a
   /// WebSocket.
   @Override
-  public @Nullable Talker socketTalker(HttpCall call) {
+  public @Nullable HandlerFactory socketHandlerFactory(HttpCall call) {
     return scope instanceof Scope.Clients clients
             && clients.gateway() != null
-            && Gateway.isUnder(call.path())
+            && JsonGateway.isUnder(call.path())
             && (call.header("origin").isEmpty() || !clients.origins().headers(call).isEmpty())
-        ? talker(call.bySocket())
+        ? handlerFactory(call.bySocket())
         : null;
   }
 
   private CompletableFuture<HttpAnswer> forClients(Scope.Clients clients, HttpCall call) {
-    if (clients.gateway() != null && Gateway.isUnder(call.path())) {
+    if (clients.gateway() != null && JsonGateway.isUnder(call.path())) {
       return done(clients.gateway().refusal(call));
     }
     if (clients.v2() != null && V2Api.isUnder(call.path())) {
@@ -189,7 +192,7 @@ final class MemberPages implements HttpPages {
   /// user, is told.
   private boolean isByWrongUser(Scope.Clients clients, HttpCall call) {
     return clients.gateway() != null
-        && Gateway.isUnder(call.path())
+        && JsonGateway.isUnder(call.path())
         && !call.client().commonName().isEmpty()
         && status.certificatesAreUsers();
   }

@@ -12,10 +12,10 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.kvorum.node.core.Invariant;
-import io.kvorum.node.server.http.HttpAnswer;
-import io.kvorum.node.server.http.HttpReply;
-import io.kvorum.node.server.http.HttpTalk;
-import io.kvorum.node.server.http.UploadRoom;
+import io.kvorum.node.runtime.http.HttpAnswer;
+import io.kvorum.node.runtime.http.HttpReply;
+import io.kvorum.node.runtime.http.HttpRequestHandler;
+import io.kvorum.node.runtime.http.UploadMemory;
 import java.net.SocketAddress;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The call begins with its first message, so a body that is none never reaches the handler. All
 /// fields belong to the connection's event loop, except the two that handlers ask from elsewhere.
-final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpTalk {
+final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHandler {
 
   /// How long the body of a unary call may take, and the first message of a stream.
   private static final long BODY_MILLIS = 60_000;
@@ -89,11 +89,11 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpTalk {
   /// What a request says beside its body.
   ///
   /// @param remote the address it came from
-  record Request(Metadata metadata, SocketAddress remote, String authority, Patience patience) {}
+  record Request(Metadata metadata, SocketAddress remote, String authority, GrpcTimeout patience) {}
 
   /// @param maxMessageBytes of a message as protobuf
   /// @param maxBodyBytes of a message as JSON
-  record Limits(int maxMessageBytes, int maxBodyBytes, UploadRoom room) {}
+  record Limits(int maxMessageBytes, int maxBodyBytes, UploadMemory room) {}
 
   GatewayCall(
       ServerMethodDefinition<Q, S> method,
@@ -114,12 +114,12 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpTalk {
     reply.readMore();
   }
 
-  private @Nullable ScheduledFuture<?> deadline(Patience patience) {
+  private @Nullable ScheduledFuture<?> deadline(GrpcTimeout patience) {
     return switch (patience) {
-      case Patience.Endless _ -> null;
-      case Patience.Limited(long nanos) ->
+      case GrpcTimeout.Endless _ -> null;
+      case GrpcTimeout.Limited(long nanos) ->
           reply.loop().schedule(() -> expire(TOO_LATE), Math.max(nanos, 0), TimeUnit.NANOSECONDS);
-      case Patience.Unreadable unreadable ->
+      case GrpcTimeout.Unreadable unreadable ->
           reply.loop().schedule(() -> expire(unreadable.status()), 0, TimeUnit.NANOSECONDS);
     };
   }
@@ -173,7 +173,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpTalk {
           giveRoom();
         }
       }
-    } catch (MalformedException malformed) {
+    } catch (MalformedBodyException malformed) {
       fail(Status.INVALID_ARGUMENT.withDescription(malformed.getMessage()));
     } catch (JsonFrames.TooLongException tooLong) {
       fail(tooLarge(limits.maxBodyBytes()));
@@ -187,7 +187,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpTalk {
   }
 
   /// Whether there is a next message; asks for more of the body if it is not whole yet.
-  private boolean parsed() throws MalformedException, JsonFrames.TooLongException {
+  private boolean parsed() throws MalformedBodyException, JsonFrames.TooLongException {
     byte[] frame = frames.poll();
     if (frame == null) {
       if (!bodyEnded) {
@@ -320,7 +320,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpTalk {
     if (closed || listener != null) {
       fail(status);
     } else {
-      reply.answer(Failures.answer(status));
+      reply.answer(HttpErrors.answer(status));
       end(status);
     }
   }
@@ -432,14 +432,14 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpTalk {
 
   private void answerFailure(Status status) {
     if (begun) {
-      reply.write(Failures.line(status), () -> {});
+      reply.write(HttpErrors.line(status), () -> {});
       reply.end();
     } else if (method.getMethodDescriptor().getType().serverSendsOneMessage()) {
-      reply.answer(Failures.answer(status));
+      reply.answer(HttpErrors.answer(status));
     } else {
       reply.answer(
           HttpAnswer.of(
-              Failures.httpStatus(status.getCode()), HttpAnswer.JSON, Failures.line(status)));
+              HttpErrors.httpStatus(status.getCode()), HttpAnswer.JSON, HttpErrors.line(status)));
     }
   }
 

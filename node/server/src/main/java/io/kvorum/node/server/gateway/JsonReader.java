@@ -32,7 +32,7 @@ final class JsonReader {
     NULL
   }
 
-  Kind peek() throws MalformedException {
+  Kind peek() throws MalformedBodyException {
     byte next = next();
     return switch (next) {
       case '{' -> Kind.OBJECT;
@@ -49,15 +49,15 @@ final class JsonReader {
     };
   }
 
-  void openObject() throws MalformedException {
+  void openObject() throws MalformedBodyException {
     open('{');
   }
 
-  void openArray() throws MalformedException {
+  void openArray() throws MalformedBodyException {
     open('[');
   }
 
-  private void open(char bracket) throws MalformedException {
+  private void open(char bracket) throws MalformedBodyException {
     expect(bracket);
     if (++depth > MAX_DEPTH) {
       throw malformed("nested too deeply");
@@ -66,16 +66,16 @@ final class JsonReader {
   }
 
   /// Whether the open object has another member; closes it if not.
-  boolean hasMember() throws MalformedException {
+  boolean hasMember() throws MalformedBodyException {
     return hasNext('}');
   }
 
   /// Whether the open array has another element; closes it if not.
-  boolean hasElement() throws MalformedException {
+  boolean hasElement() throws MalformedBodyException {
     return hasNext(']');
   }
 
-  private boolean hasNext(char close) throws MalformedException {
+  private boolean hasNext(char close) throws MalformedBodyException {
     if (next() == close) {
       at++;
       depth--;
@@ -90,24 +90,24 @@ final class JsonReader {
   }
 
   /// The name of a member; its value follows.
-  String name() throws MalformedException {
+  String name() throws MalformedBodyException {
     String name = string();
     expect(':');
     return name;
   }
 
-  boolean bool() throws MalformedException {
+  boolean bool() throws MalformedBodyException {
     boolean value = next() == 't';
     word(value ? "true" : "false");
     return value;
   }
 
-  void nothing() throws MalformedException {
+  void nothing() throws MalformedBodyException {
     next();
     word("null");
   }
 
-  private void word(String word) throws MalformedException {
+  private void word(String word) throws MalformedBodyException {
     for (int i = 0; i < word.length(); i++) {
       if (at >= bytes.length || bytes[at] != word.charAt(i)) {
         throw malformed("expected " + word);
@@ -117,7 +117,7 @@ final class JsonReader {
   }
 
   /// A number as it is written.
-  String number() throws MalformedException {
+  String number() throws MalformedBodyException {
     next();
     int start = at;
     if (bytes[at] == '-') {
@@ -142,7 +142,7 @@ final class JsonReader {
     return new String(bytes, start, at - start, StandardCharsets.US_ASCII);
   }
 
-  private void digits() throws MalformedException {
+  private void digits() throws MalformedBodyException {
     int start = at;
     while (at < bytes.length && isDigit(bytes[at])) {
       at++;
@@ -156,7 +156,7 @@ final class JsonReader {
     return character >= '0' && character <= '9';
   }
 
-  String string() throws MalformedException {
+  String string() throws MalformedBodyException {
     expect('"');
     int start = at;
     StringBuilder unescaped = null;
@@ -186,7 +186,7 @@ final class JsonReader {
     return unescaped == null ? rest : whole(unescaped.append(rest));
   }
 
-  private String text(int from, int to) throws MalformedException {
+  private String text(int from, int to) throws MalformedBodyException {
     try {
       return StandardCharsets.UTF_8
           .newDecoder()
@@ -197,7 +197,7 @@ final class JsonReader {
     }
   }
 
-  private void escape(StringBuilder into) throws MalformedException {
+  private void escape(StringBuilder into) throws MalformedBodyException {
     int letter = at < bytes.length ? bytes[at++] : -1;
     switch (letter) {
       case '"', '\\', '/' -> into.append((char) letter);
@@ -211,7 +211,7 @@ final class JsonReader {
     }
   }
 
-  private char fourHexDigits() throws MalformedException {
+  private char fourHexDigits() throws MalformedBodyException {
     int value = 0;
     for (int i = 0; i < 4; i++) {
       int digit = at < bytes.length ? Character.digit(bytes[at], 16) : -1;
@@ -225,7 +225,7 @@ final class JsonReader {
   }
 
   /// Half a surrogate pair is no text.
-  private String whole(StringBuilder text) throws MalformedException {
+  private String whole(StringBuilder text) throws MalformedBodyException {
     for (int i = 0; i < text.length(); i++) {
       char unit = text.charAt(i);
       if (Character.isHighSurrogate(unit)
@@ -240,7 +240,7 @@ final class JsonReader {
   }
 
   /// Passes over a value, whatever it is.
-  void skip() throws MalformedException {
+  void skip() throws MalformedBodyException {
     switch (peek()) {
       case OBJECT -> {
         openObject();
@@ -262,7 +262,7 @@ final class JsonReader {
     }
   }
 
-  private void expect(char wanted) throws MalformedException {
+  private void expect(char wanted) throws MalformedBodyException {
     if (next() != wanted) {
       throw malformed("expected " + wanted);
     }
@@ -270,7 +270,7 @@ final class JsonReader {
   }
 
   /// The next byte that is no blank.
-  private byte next() throws MalformedException {
+  private byte next() throws MalformedBodyException {
     while (at < bytes.length && isBlank(bytes[at])) {
       at++;
     }
@@ -284,7 +284,7 @@ final class JsonReader {
     return character == ' ' || character == '\n' || character == '\r' || character == '\t';
   }
 
-  MalformedException malformed(String what) {
-    return new MalformedException("invalid JSON at byte " + at + ": " + what);
+  MalformedBodyException malformed(String what) {
+    return new MalformedBodyException("invalid JSON at byte " + at + ": " + what);
   }
 }

@@ -36,7 +36,7 @@ final class MessageReader {
   }
 
   /// The message of a prototype's kind that the bytes say.
-  static <M extends Message> M read(byte[] bytes, M prototype) throws MalformedException {
+  static <M extends Message> M read(byte[] bytes, M prototype) throws MalformedBodyException {
     Message.Builder builder = prototype.newBuilderForType();
     new MessageReader(bytes).message(builder);
     @SuppressWarnings("unchecked") // a builder builds what its prototype is
@@ -57,7 +57,7 @@ final class MessageReader {
         });
   }
 
-  private void message(Message.Builder builder) throws MalformedException {
+  private void message(Message.Builder builder) throws MalformedBodyException {
     Map<String, FieldDescriptor> fields = fields(builder.getDescriptorForType());
     var seen = new HashSet<FieldDescriptor>();
     json.openObject();
@@ -81,7 +81,7 @@ final class MessageReader {
     return oneof != null && builder.hasOneof(oneof);
   }
 
-  private void field(Message.Builder builder, FieldDescriptor field) throws MalformedException {
+  private void field(Message.Builder builder, FieldDescriptor field) throws MalformedBodyException {
     if (!field.isRepeated()) {
       builder.setField(field, value(builder, field));
       return;
@@ -92,7 +92,8 @@ final class MessageReader {
     }
   }
 
-  private Object value(Message.Builder builder, FieldDescriptor field) throws MalformedException {
+  private Object value(Message.Builder builder, FieldDescriptor field)
+      throws MalformedBodyException {
     return switch (field.getType()) {
       case MESSAGE -> {
         Message.Builder inner = builder.newBuilderForField(field);
@@ -117,14 +118,14 @@ final class MessageReader {
     };
   }
 
-  private String string(FieldDescriptor field) throws MalformedException {
+  private String string(FieldDescriptor field) throws MalformedBodyException {
     if (json.peek() != JsonReader.Kind.STRING) {
       throw invalid(field);
     }
     return json.string();
   }
 
-  private ByteString bytes(FieldDescriptor field) throws MalformedException {
+  private ByteString bytes(FieldDescriptor field) throws MalformedBodyException {
     String text = string(field);
     boolean urlSafe = text.indexOf('-') >= 0 || text.indexOf('_') >= 0;
     try {
@@ -135,7 +136,7 @@ final class MessageReader {
     }
   }
 
-  private EnumValueDescriptor enumValue(FieldDescriptor field) throws MalformedException {
+  private EnumValueDescriptor enumValue(FieldDescriptor field) throws MalformedBodyException {
     if (json.peek() == JsonReader.Kind.NUMBER) {
       return field
           .getEnumType()
@@ -149,7 +150,7 @@ final class MessageReader {
     return value;
   }
 
-  private long whole(FieldDescriptor field, long min, long max) throws MalformedException {
+  private long whole(FieldDescriptor field, long min, long max) throws MalformedBodyException {
     BigInteger number = number(field);
     if (number.compareTo(BigInteger.valueOf(min)) < 0
         || number.compareTo(BigInteger.valueOf(max)) > 0) {
@@ -158,7 +159,7 @@ final class MessageReader {
     return number.longValue();
   }
 
-  private long unsigned(FieldDescriptor field) throws MalformedException {
+  private long unsigned(FieldDescriptor field) throws MalformedBodyException {
     BigInteger number = number(field);
     if (number.signum() < 0 || number.compareTo(TWO_TO_64) >= 0) {
       throw invalid(field);
@@ -166,7 +167,7 @@ final class MessageReader {
     return number.longValue();
   }
 
-  private BigInteger number(FieldDescriptor field) throws MalformedException {
+  private BigInteger number(FieldDescriptor field) throws MalformedBodyException {
     String text =
         switch (json.peek()) {
           case NUMBER -> json.number();
@@ -185,7 +186,7 @@ final class MessageReader {
     }
   }
 
-  private MalformedException invalid(FieldDescriptor field) {
+  private MalformedBodyException invalid(FieldDescriptor field) {
     return json.malformed("invalid value for the field " + field.getName());
   }
 }

@@ -8,22 +8,22 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.server.api.Backend;
-import io.kvorum.node.server.stage.AgreementStage;
 import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.server.stage.RaftStage;
 import java.util.concurrent.TimeUnit;
 
-/// Ticks the lessor on the agreement loop and proposes what is due.
+/// Ticks the lessor on the Raft loop and proposes what is due.
 ///
 /// Where it is not sure that it leads a quorum is asked, which also lets the renewals in that wait
 /// at the door.
 public final class LeaseDriver {
-  private final AgreementStage agreement;
+  private final RaftStage raftStage;
   private final Lessor lessor;
   private final RequestIds ids;
   private final Backend backend;
 
-  public LeaseDriver(AgreementStage agreement, Lessor lessor, RequestIds ids, Backend backend) {
-    this.agreement = agreement;
+  public LeaseDriver(RaftStage raftStage, Lessor lessor, RequestIds ids, Backend backend) {
+    this.raftStage = raftStage;
     this.lessor = lessor;
     this.ids = ids;
     this.backend = backend;
@@ -31,7 +31,7 @@ public final class LeaseDriver {
 
   public void start() {
     var _ =
-        agreement
+        raftStage
             .loop()
             .scheduleWithFixedDelay(
                 this::tick, Lessor.TICK_NANOS, Lessor.TICK_NANOS, TimeUnit.NANOSECONDS);
@@ -46,7 +46,7 @@ public final class LeaseDriver {
   }
 
   private void confirm() {
-    agreement.submit(
+    raftStage.submit(
         new Request.Read(
             new PendingCall() {
               @Override
@@ -63,7 +63,7 @@ public final class LeaseDriver {
       }
       long id = ids.next();
       byte[] encoded = CommandCodec.encode(id, proposed(command));
-      agreement.submit(new Request.Proposal(id, encoded, due.term(), new Forgotten()));
+      raftStage.submit(new Request.Proposal(id, encoded, due.term(), new Forgotten()));
     }
   }
 

@@ -4,16 +4,16 @@ import io.kvorum.node.core.kv.Applied;
 import io.kvorum.node.core.kv.Outcome;
 import io.kvorum.node.core.kv.View;
 import io.kvorum.node.core.lease.Lessor;
-import io.kvorum.node.server.api.Counters;
 import io.kvorum.node.server.stage.StateObserver;
+import io.kvorum.node.server.status.MemberCounters;
 import java.util.concurrent.TimeUnit;
 
 /// Tells the lessor which leases come and go, and counts them.
 public final class LeaseObserver implements StateObserver {
   private final Lessor lessor;
-  private final Counters counters;
+  private final MemberCounters counters;
 
-  public LeaseObserver(Lessor lessor, Counters counters) {
+  public LeaseObserver(Lessor lessor, MemberCounters counters) {
     this.lessor = lessor;
     this.counters = counters;
   }

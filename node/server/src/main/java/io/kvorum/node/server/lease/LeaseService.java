@@ -27,16 +27,16 @@ import io.kvorum.node.proto.etcd.LeaseStatus;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
+import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Admission;
-import io.kvorum.node.server.api.ApiError;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.CallFailedException;
-import io.kvorum.node.server.api.Caller;
-import io.kvorum.node.server.api.Headers;
+import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.api.OpenStreams;
-import io.kvorum.node.server.api.Reading;
+import io.kvorum.node.server.api.ResponseHeaders;
 import io.kvorum.node.server.api.ResponseWriter;
-import io.kvorum.node.server.api.Unary;
+import io.kvorum.node.server.api.UnaryCall;
+import io.kvorum.node.server.api.ViewRead;
 import io.kvorum.node.server.lease.LeaderCalls.TimeToLive;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
@@ -54,11 +54,15 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private final Backend backend;
   private final Admission admission;
   private final Lessor lessor;
-  private final LeaseDesk desk;
+  private final LeaseRequests desk;
   private final OpenStreams streams;
 
   public LeaseService(
-      Backend backend, Admission admission, Lessor lessor, LeaseDesk desk, OpenStreams streams) {
+      Backend backend,
+      Admission admission,
+      Lessor lessor,
+      LeaseRequests desk,
+      OpenStreams streams) {
     this.backend = backend;
     this.admission = admission;
     this.lessor = lessor;
@@ -80,7 +84,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     long ttl = Math.max(request.getTTL(), lessor.settings().minimumTtlSeconds());
     admission.propose(
         new Command.LeaseGrant(id, ttl),
-        new Unary<>(backend, client) {
+        new UnaryCall<>(backend, client) {
           @Override
           protected void succeeded(Answer answer) {
             if (answer
@@ -106,7 +110,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> client) {
     admission.propose(
         new Command.LeaseRevoke(request.getID()),
-        new Unary<>(backend, client) {
+        new UnaryCall<>(backend, client) {
           @Override
           protected void succeeded(Answer answer) {
             if (answer instanceof Answer.Applied(Outcome.Success success)) {
@@ -122,7 +126,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseTimeToLive(
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> client) {
-    Caller caller = Caller.Credentials.current().caller();
+    ClientIdentity caller = ClientIdentity.Credentials.current().caller();
     ApiError refusal = caller.refusal(backend.accounts(), Access::anybody);
     if (refusal != null) {
       client.onError(refusal.exception());
@@ -143,7 +147,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   }
 
   /// What is left of a lease, and its keys if they are asked for: those this member reads itself.
-  private final class TimeToLiveRead extends Reading<LeaseTimeToLiveResponse> {
+  private final class TimeToLiveRead extends ViewRead<LeaseTimeToLiveResponse> {
     private final LeaseTimeToLiveRequest request;
     private TimeToLive found = TimeToLive.NONE;
 
@@ -188,7 +192,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private LeaseTimeToLiveResponse response(List<Bytes> keys) {
       var response =
           LeaseTimeToLiveResponse.newBuilder()
-              .setHeader(Headers.now(backend))
+              .setHeader(ResponseHeaders.now(backend))
               .setID(request.getID())
               .setTTL(found.leftSeconds())
               .setGrantedTTL(found.grantedSeconds());
@@ -210,7 +214,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       list(client);
       return;
     }
-    Caller caller = Caller.Credentials.current().caller();
+    ClientIdentity caller = ClientIdentity.Credentials.current().caller();
     View view = backend.retainView();
     // There may be any number of leases and of keys that hang on them.
     boolean offered =
@@ -232,7 +236,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   }
 
   private void list(StreamObserver<LeaseLeasesResponse> client) {
-    var response = LeaseLeasesResponse.newBuilder().setHeader(Headers.now(backend));
+    var response = LeaseLeasesResponse.newBuilder().setHeader(ResponseHeaders.now(backend));
     for (long id : lessor.ids()) {
       response.addLeases(LeaseStatus.newBuilder().setID(id));
     }
@@ -265,7 +269,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
     private final EventExecutor home = home();
-    private final Caller.Credentials credentials = Caller.Credentials.current();
+    private final ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
     private Runnable unregister = () -> {};
     private boolean busy;
     private boolean requestHeldBack;
@@ -300,7 +304,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         end(refusal.status());
         return;
       }
-      ResponseHeader header = Headers.now(backend);
+      ResponseHeader header = ResponseHeaders.now(backend);
       var renewal = desk.renew(request.getID());
       if (renewal.isDone() && !renewal.isCompletedExceptionally()) {
         answer(request, header, renewal.join());

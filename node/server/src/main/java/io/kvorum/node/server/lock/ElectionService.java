@@ -19,36 +19,36 @@ import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
-import io.kvorum.node.server.api.ApiError;
+import io.kvorum.node.runtime.rpc.ApiError;
 
 /// Elections: who has the oldest key under a name leads, as long as its lease lives, and the key's
 /// value is what it says of itself.
 final class ElectionService extends ElectionGrpc.ElectionImplBase {
-  private final OwnStore.Parts parts;
+  private final LocalKvClient.Parts parts;
   private final WaitingCalls calls;
 
-  ElectionService(OwnStore.Parts parts, WaitingCalls calls) {
+  ElectionService(LocalKvClient.Parts parts, WaitingCalls calls) {
     this.parts = parts;
     this.calls = calls;
   }
 
   @Override
   public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> client) {
-    var store = new OwnStore(parts);
+    var store = new LocalKvClient(parts);
     calls.answer(client, () -> campaign(store, request));
   }
 
-  private static CampaignResponse campaign(OwnStore store, CampaignRequest request)
+  private static CampaignResponse campaign(LocalKvClient store, CampaignRequest request)
       throws InterruptedException {
-    long lease = Leases.orGranted(store, request.getLease());
-    var contest = new Contest(store, request.getName());
+    long lease = SessionLeases.orGranted(store, request.getLease());
+    var contest = new WaitQueue(store, request.getName());
     ByteString key = contest.key(lease);
-    TxnResponse entered = store.txn(Contest.entering(key, request.getValue(), lease).build());
+    TxnResponse entered = store.txn(WaitQueue.entering(key, request.getValue(), lease).build());
     var place =
         LeaderKey.newBuilder()
             .setName(request.getName())
             .setKey(key)
-            .setRev(Contest.created(entered))
+            .setRev(WaitQueue.created(entered))
             .setLease(lease)
             .build();
     if (!entered.getSucceeded()
@@ -59,7 +59,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
     }
     contest.awaitTurn(key, place.getRev());
     if (entered.getSucceeded() && Context.current().isCancelled()) {
-      store.leave(Contest.leaving(key, place.getRev()));
+      store.leave(WaitQueue.leaving(key, place.getRev()));
     }
     return CampaignResponse.newBuilder().setHeader(entered.getHeader()).setLeader(place).build();
   }
@@ -70,7 +70,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
       client.onError(ApiError.LEADER_FIELD_MISSING.exception());
       return;
     }
-    var store = new OwnStore(parts);
+    var store = new LocalKvClient(parts);
     calls.answer(
         client,
         () ->
@@ -79,14 +79,15 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 .build());
   }
 
-  private static ResponseHeader proclaim(OwnStore store, LeaderKey place, ByteString value) {
-    long lease = Leases.orGranted(store, place.getLease());
+  private static ResponseHeader proclaim(LocalKvClient store, LeaderKey place, ByteString value) {
+    long lease = SessionLeases.orGranted(store, place.getLease());
     TxnResponse done =
         store.txn(
             TxnRequest.newBuilder()
-                .addCompare(Contest.createdAt(place.getKey(), place.getRev()))
+                .addCompare(WaitQueue.createdAt(place.getKey(), place.getRev()))
                 .addSuccess(
-                    RequestOp.newBuilder().setRequestPut(Contest.put(place.getKey(), value, lease)))
+                    RequestOp.newBuilder()
+                        .setRequestPut(WaitQueue.put(place.getKey(), value, lease)))
                 .build());
     if (!done.getSucceeded()) {
       throw ApiError.NOT_ELECTION_LEADER.exception();
@@ -100,25 +101,25 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
       client.onError(ApiError.LEADER_FIELD_MISSING.exception());
       return;
     }
-    var store = new OwnStore(parts);
+    var store = new LocalKvClient(parts);
     LeaderKey place = request.getLeader();
     calls.answer(
         client,
         () ->
             ResignResponse.newBuilder()
-                .setHeader(store.txn(Contest.leaving(place.getKey(), place.getRev())).getHeader())
+                .setHeader(store.txn(WaitQueue.leaving(place.getKey(), place.getRev())).getHeader())
                 .build());
   }
 
   @Override
   public void leader(LeaderRequest request, StreamObserver<LeaderResponse> client) {
-    var store = new OwnStore(parts);
+    var store = new LocalKvClient(parts);
     calls.answer(client, () -> leader(store, request));
   }
 
-  private static LeaderResponse leader(OwnStore store, LeaderRequest request)
+  private static LeaderResponse leader(LocalKvClient store, LeaderRequest request)
       throws InterruptedException {
-    RangeResponse first = store.range(new Contest(store, request.getName()).first());
+    RangeResponse first = store.range(new WaitQueue(store, request.getName()).first());
     if (first.getKvsCount() == 0) {
       throw ApiError.NO_ELECTION_LEADER.exception();
     }
@@ -127,11 +128,11 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
   @Override
   public void observe(LeaderRequest request, StreamObserver<LeaderResponse> client) {
-    var store = new OwnStore(parts);
+    var store = new LocalKvClient(parts);
     var observer =
         new LeaderObserver(
             store,
-            new Contest(store, request.getName()),
+            new WaitQueue(store, request.getName()),
             new PacedStream<>((ServerCallStreamObserver<LeaderResponse>) client));
     calls.run(client, observer::run);
   }

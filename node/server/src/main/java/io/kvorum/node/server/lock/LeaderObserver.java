@@ -13,11 +13,11 @@ import java.util.Optional;
 /// Tells one client who leads in an election, and each time that changes or the leader says
 /// something new. Never ends by itself.
 final class LeaderObserver {
-  private final OwnStore store;
-  private final Contest contest;
+  private final LocalKvClient store;
+  private final WaitQueue contest;
   private final PacedStream<LeaderResponse> client;
 
-  LeaderObserver(OwnStore store, Contest contest, PacedStream<LeaderResponse> client) {
+  LeaderObserver(LocalKvClient store, WaitQueue contest, PacedStream<LeaderResponse> client) {
     this.store = store;
     this.contest = contest;
     this.client = client;

@@ -12,47 +12,47 @@ import io.kvorum.node.proto.lock.LockRequest;
 import io.kvorum.node.proto.lock.LockResponse;
 import io.kvorum.node.proto.lock.UnlockRequest;
 import io.kvorum.node.proto.lock.UnlockResponse;
-import io.kvorum.node.server.api.ApiError;
+import io.kvorum.node.runtime.rpc.ApiError;
 
 /// Locks: who has the oldest key under a name holds the lock, as long as its lease lives.
 final class LockService extends LockGrpc.LockImplBase {
-  private final OwnStore.Parts parts;
+  private final LocalKvClient.Parts parts;
   private final WaitingCalls calls;
 
-  LockService(OwnStore.Parts parts, WaitingCalls calls) {
+  LockService(LocalKvClient.Parts parts, WaitingCalls calls) {
     this.parts = parts;
     this.calls = calls;
   }
 
   @Override
   public void lock(LockRequest request, StreamObserver<LockResponse> client) {
-    var store = new OwnStore(parts);
+    var store = new LocalKvClient(parts);
     calls.answer(client, () -> lock(store, request));
   }
 
-  private static LockResponse lock(OwnStore store, LockRequest request)
+  private static LockResponse lock(LocalKvClient store, LockRequest request)
       throws InterruptedException {
-    long lease = Leases.orGranted(store, request.getLease());
-    var contest = new Contest(store, request.getName());
+    long lease = SessionLeases.orGranted(store, request.getLease());
+    var contest = new WaitQueue(store, request.getName());
     ByteString key = contest.key(lease);
     TxnResponse entered =
         store.txn(
-            Contest.entering(key, ByteString.EMPTY, lease)
+            WaitQueue.entering(key, ByteString.EMPTY, lease)
                 .addSuccess(RequestOp.newBuilder().setRequestRange(contest.first()))
                 .addFailure(RequestOp.newBuilder().setRequestRange(contest.first()))
                 .build());
-    long created = Contest.created(entered);
+    long created = WaitQueue.created(entered);
     RangeResponse owner = entered.getResponses(1).getResponseRange();
     if (owner.getKvsCount() > 0 && owner.getKvs(0).getCreateRevision() != created) {
       contest.awaitTurn(key, created);
-      RangeResponse own = store.range(Contest.only(key));
+      RangeResponse own = store.range(WaitQueue.only(key));
       if (own.getKvsCount() == 0) {
         throw ApiError.LOCK_SESSION_EXPIRED.exception();
       }
       return response(own.getHeader(), key);
     }
     if (entered.getSucceeded() && Context.current().isCancelled()) {
-      store.leave(Contest.leaving(key, created));
+      store.leave(WaitQueue.leaving(key, created));
     }
     return response(entered.getHeader(), key);
   }
@@ -63,7 +63,7 @@ final class LockService extends LockGrpc.LockImplBase {
 
   @Override
   public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> client) {
-    var store = new OwnStore(parts);
+    var store = new LocalKvClient(parts);
     calls.answer(
         client,
         () ->

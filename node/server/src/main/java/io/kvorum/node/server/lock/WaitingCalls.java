@@ -5,7 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.node.server.api.ApiError;
+import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.OpenStreams;
 import java.util.concurrent.Semaphore;
 

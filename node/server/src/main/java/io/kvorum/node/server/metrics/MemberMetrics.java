@@ -1,14 +1,17 @@
 package io.kvorum.node.server.metrics;
 
-import io.kvorum.node.server.config.NodeConfig;
-
-import io.kvorum.node.server.MemberStatus;
-import io.kvorum.node.server.MemberStatus.Standing;
-import io.kvorum.node.server.api.Counters;
-import io.kvorum.node.server.api.Timings;
-import io.kvorum.node.server.config.FeatureGates;
-import io.kvorum.node.server.config.Version;
-import io.kvorum.node.server.http.HttpAnswer;
+import io.kvorum.node.runtime.config.FeatureGates;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.Version;
+import io.kvorum.node.runtime.http.HttpAnswer;
+import io.kvorum.node.runtime.metrics.GrpcMetrics;
+import io.kvorum.node.runtime.metrics.MetricsPage;
+import io.kvorum.node.runtime.metrics.MetricsText;
+import io.kvorum.node.runtime.metrics.ProcessMetrics;
+import io.kvorum.node.server.status.DurationHistogram;
+import io.kvorum.node.server.status.LocalStatus;
+import io.kvorum.node.server.status.LocalStatus.Standing;
+import io.kvorum.node.server.status.MemberCounters;
 import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
@@ -55,11 +58,10 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
   private sealed interface Source {
     record None() implements Source {}
 
-    record Running(MemberStatus status) implements Source {}
+    record Running(LocalStatus status) implements Source {}
   }
 
-  public MemberMetrics(
-      boolean extensive, NodeConfig.Comparisons comparisons, Path dataDirectory) {
+  public MemberMetrics(boolean extensive, NodeConfig.Comparisons comparisons, Path dataDirectory) {
     grpc = new GrpcMetrics(registry, extensive);
     logSync =
         histogram("etcd_disk_wal_fsync_duration_seconds", "Time of a sync of the log to disk.");
@@ -91,7 +93,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
   }
 
   /// From now on the metrics of this member are shown.
-  public void observe(MemberStatus status) {
+  public void observe(LocalStatus status) {
     source.set(new Source.Running(status));
   }
 
@@ -280,7 +282,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
                       .name("etcd_server_range_duration_seconds")
                       .help("Time from a range's request to its answer.");
               member()
-                  .map(MemberStatus::counters)
+                  .map(LocalStatus::counters)
                   .ifPresent(c -> {
                     histogram.dataPoint(point(c.rangesAnswered, "true"));
                     histogram.dataPoint(point(c.rangesRefused, "false"));
@@ -338,11 +340,11 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
   }
 
   private static HistogramSnapshot.HistogramDataPointSnapshot point(
-      Timings timings, String success) {
+      DurationHistogram timings, String success) {
     return PeerMetrics.point(timings.read(), Labels.of("success", success));
   }
 
-  private void now(String name, String help, Function<Counters, LongAdder> value) {
+  private void now(String name, String help, Function<MemberCounters, LongAdder> value) {
     GaugeWithCallback.builder()
         .name(name)
         .help(help)
@@ -351,7 +353,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         .register(registry);
   }
 
-  private void total(String name, String help, Function<Counters, LongAdder> value) {
+  private void total(String name, String help, Function<MemberCounters, LongAdder> value) {
     CounterWithCallback.builder()
         .name(name)
         .help(help)
@@ -368,7 +370,8 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         .register(registry);
   }
 
-  private void timings(String name, String help, Function<Counters, Timings> value) {
+  private void timings(
+      String name, String help, Function<MemberCounters, DurationHistogram> value) {
     registry.register(
         (Collector)
             () -> {
@@ -381,15 +384,15 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
             });
   }
 
-  private Optional<MemberStatus> member() {
+  private Optional<LocalStatus> member() {
     return switch (source.get()) {
       case Source.None() -> Optional.empty();
-      case Source.Running(MemberStatus status) -> Optional.of(status);
+      case Source.Running(LocalStatus status) -> Optional.of(status);
     };
   }
 
   private void withStanding(java.util.function.Consumer<Standing> use) {
-    if (source.get() instanceof Source.Running(MemberStatus status)) {
+    if (source.get() instanceof Source.Running(LocalStatus status)) {
       use.accept(status.standing());
     }
   }

@@ -1,8 +1,8 @@
 package io.kvorum.node.server.metrics;
 
-import io.kvorum.node.server.MemberStatus;
-import io.kvorum.node.server.api.PeerCounters;
-import io.kvorum.node.server.api.Timings;
+import io.kvorum.node.server.status.DurationHistogram;
+import io.kvorum.node.server.status.LocalStatus;
+import io.kvorum.node.server.status.PeerCounters;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.Collector;
@@ -23,10 +23,10 @@ import java.util.function.ToDoubleFunction;
 final class PeerMetrics {
 
   private final PrometheusRegistry registry;
-  private final Supplier<Optional<MemberStatus>> source;
+  private final Supplier<Optional<LocalStatus>> source;
 
   /// @param source the member, once it is there
-  PeerMetrics(PrometheusRegistry registry, Supplier<Optional<MemberStatus>> source) {
+  PeerMetrics(PrometheusRegistry registry, Supplier<Optional<LocalStatus>> source) {
     this.registry = registry;
     this.source = source;
   }
@@ -112,7 +112,8 @@ final class PeerMetrics {
   }
 
   /// What a histogram shows under some labels.
-  static HistogramSnapshot.HistogramDataPointSnapshot point(Timings.Read read, Labels labels) {
+  static HistogramSnapshot.HistogramDataPointSnapshot point(
+      DurationHistogram.Read read, Labels labels) {
     double[] bounds = Arrays.copyOf(read.bounds(), read.counts().length);
     bounds[bounds.length - 1] = Double.POSITIVE_INFINITY;
     return HistogramSnapshot.HistogramDataPointSnapshot.builder()

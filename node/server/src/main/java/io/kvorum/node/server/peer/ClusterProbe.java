@@ -1,6 +1,6 @@
 package io.kvorum.node.server.peer;
 
-import io.kvorum.node.server.PeerTls;
+import io.kvorum.node.runtime.tls.PeerTls;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +14,7 @@ public interface ClusterProbe {
   /// What came back.
   sealed interface Answer {
     /// The first member that answered.
-    record Known(URI from, ClusterView view) implements Answer {}
+    record Known(URI from, DescribedCluster view) implements Answer {}
 
     /// The member has no data and is about to found this cluster.
     record Founding(long clusterId) implements Answer {}

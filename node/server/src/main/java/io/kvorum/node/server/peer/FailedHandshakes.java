@@ -1,6 +1,6 @@
 package io.kvorum.node.server.peer;
 
-import io.kvorum.node.server.tls.AcceptingTls;
+import io.kvorum.node.runtime.tls.ServerTls;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -32,7 +32,7 @@ final class FailedHandshakes extends ChannelInboundHandlerAdapter {
       SslHandler tls = ctx.pipeline().get(SslHandler.class);
       Throwable cause = tls == null ? null : tls.handshakeFuture().cause();
       if (cause != null) {
-        AcceptingTls.failed(remote, cause);
+        ServerTls.failed(remote, cause);
       }
       ctx.fireChannelInactive();
     }

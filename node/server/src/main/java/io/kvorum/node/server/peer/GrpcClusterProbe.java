@@ -4,7 +4,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.node.proto.peer.DescribeRequest;
 import io.kvorum.node.proto.peer.PeerGrpc;
-import io.kvorum.node.server.PeerTls;
+import io.kvorum.node.runtime.tls.PeerTls;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
@@ -64,7 +64,7 @@ public final class GrpcClusterProbe implements ClusterProbe {
           PeerGrpc.newBlockingStub(channel)
               .withDeadlineAfter(nanos, TimeUnit.NANOSECONDS)
               .describe(DescribeRequest.getDefaultInstance());
-      return new Attempt.Answered(new Answer.Known(url, ClusterDescriptions.view(description)));
+      return new Attempt.Answered(new Answer.Known(url, ClusterDescriptionCodec.view(description)));
     } catch (StatusRuntimeException failed) {
       OptionalLong founding = PeerHeaders.readFounding(failed.getTrailers());
       if (founding.isPresent()) {

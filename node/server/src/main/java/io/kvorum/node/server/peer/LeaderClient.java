@@ -15,12 +15,12 @@ import io.kvorum.node.proto.peer.PromoteRequest;
 import io.kvorum.node.proto.peer.RenewLeaseRequest;
 import io.kvorum.node.proto.peer.TimeToLiveReply;
 import io.kvorum.node.proto.peer.TimeToLiveRequest;
-import io.kvorum.node.server.api.ApiError;
+import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.PromotionCalls;
 import io.kvorum.node.server.comparison.PeerHashes;
 import io.kvorum.node.server.lease.LeaderCalls;
-import io.kvorum.node.server.stage.AgreementStage;
+import io.kvorum.node.server.stage.RaftStage;
 import java.net.URI;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -37,15 +37,15 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
   /// As long as a very large state may take on a slow disk.
   private static final long HASH_MINUTES = 30;
 
-  private final AgreementStage agreement;
+  private final RaftStage raftStage;
   private final PeerTransport transport;
   private final PeerChannels channels;
   private final long timeoutMillis;
 
-  /// On the agreement loop.
+  /// On the Raft loop.
   private final TreeMap<MemberId, Line> lines = new TreeMap<>();
 
-  /// Calls to a leader that may be asked of its successor, too. On the agreement loop.
+  /// Calls to a leader that may be asked of its successor, too. On the Raft loop.
   private final Set<Repeatable> repeatable = new LinkedHashSet<>();
 
   /// A call and whom it was made to. Each is itself.
@@ -62,11 +62,8 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
   private record Line(List<URI> urls, ManagedChannel channel) {}
 
   LeaderClient(
-      AgreementStage agreement,
-      PeerTransport transport,
-      PeerChannels channels,
-      long timeoutMillis) {
-    this.agreement = agreement;
+      RaftStage raftStage, PeerTransport transport, PeerChannels channels, long timeoutMillis) {
+    this.raftStage = raftStage;
     this.transport = transport;
     this.channels = channels;
     this.timeoutMillis = timeoutMillis;
@@ -95,7 +92,7 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
     return call(
         leaderId,
         stub -> stub.promote(PromoteRequest.newBuilder().setId(memberId).build()),
-        ClusterDescriptions::read);
+        ClusterDescriptionCodec::read);
   }
 
   @Override
@@ -132,7 +129,7 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
           ListenableFuture<R> reply = call.apply(stub);
           var known = new Repeatable(reply, new MemberId(leaderId));
           repeatable.add(known);
-          reply.addListener(() -> repeatable.remove(known), agreement.loop());
+          reply.addListener(() -> repeatable.remove(known), raftStage.loop());
           return reply;
         },
         value);
@@ -143,7 +140,7 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
       Function<PeerGrpc.PeerFutureStub, ListenableFuture<R>> call,
       Function<R, V> value) {
     var result = new CompletableFuture<V>();
-    agreement
+    raftStage
         .loop()
         .execute(() -> {
           var leader = new MemberId(leaderId);
@@ -157,7 +154,7 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
                   .withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)
                   .withInterceptors(
                       MetadataUtils.newAttachHeadersInterceptor(transport.headersFor(leader)));
-          Futures.addCallback(call.apply(stub), new Finish<>(result, value), agreement.loop());
+          Futures.addCallback(call.apply(stub), new Finish<>(result, value), raftStage.loop());
         });
     return result;
   }

@@ -3,7 +3,7 @@ package io.kvorum.node.server.peer;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;
-import io.kvorum.node.server.tls.AcceptingTls;
+import io.kvorum.node.runtime.tls.ServerTls;
 import javax.net.ssl.SSLSession;
 
 /// Looks at the certificate of each connection to the peer port once more when its handshake is
@@ -13,11 +13,11 @@ final class PeerCertificates extends ServerTransportFilter {
   /// Why calls on a connection are turned away.
   static final Attributes.Key<String> REFUSAL = Attributes.Key.create("certificate-refusal");
 
-  private final AcceptingTls tls;
+  private final ServerTls tls;
   private final boolean plain;
 
   /// @param plain whether the port takes connections without TLS, too
-  PeerCertificates(AcceptingTls tls, boolean plain) {
+  PeerCertificates(ServerTls tls, boolean plain) {
     this.tls = tls;
     this.plain = plain;
   }

@@ -3,10 +3,10 @@ package io.kvorum.node.server.peer;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
-import io.kvorum.node.dns.Hosts;
-import io.kvorum.node.server.PeerTls;
-import io.kvorum.node.server.config.Endpoint;
-import io.kvorum.node.server.tls.RenewingSslContext;
+import io.kvorum.node.net.dns.Hosts;
+import io.kvorum.node.runtime.config.Endpoint;
+import io.kvorum.node.runtime.tls.PeerTls;
+import io.kvorum.node.runtime.tls.ReloadingSslContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.epoll.Epoll;
@@ -56,7 +56,7 @@ final class PeerChannels {
     if ("https".equals(url.getScheme()) && tls.isPresent()) {
       builder
           .negotiationType(NegotiationType.TLS)
-          .sslContext(RenewingSslContext.diallingPeers(tls.get().dialling()));
+          .sslContext(ReloadingSslContext.diallingPeers(tls.get().dialling()));
     } else if ("https".equals(url.getScheme())) {
       builder.negotiationType(NegotiationType.TLS);
     } else {

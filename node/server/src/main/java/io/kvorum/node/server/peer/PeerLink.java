@@ -6,7 +6,7 @@ import io.grpc.Status;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Message;
 import io.kvorum.node.core.replica.PeerMessage;
-import io.kvorum.node.server.logging.SparseLog;
+import io.kvorum.node.runtime.logging.RateLimitedLog;
 import io.kvorum.node.server.peer.PeerHeaders.Refusal;
 import io.netty.channel.EventLoop;
 import java.net.URI;
@@ -26,12 +26,12 @@ final class PeerLink {
   /// heard every second.
   private static final long SILENCE_NANOS = 5_000_000_000L;
 
-  private final SparseLog refusals = new SparseLog(LOG);
-  private final SparseLog failures = new SparseLog(LOG);
+  private final RateLimitedLog refusals = new RateLimitedLog(LOG);
+  private final RateLimitedLog failures = new RateLimitedLog(LOG);
   private final MemberId peer;
   private final Owner owner;
-  private final PeerLane control;
-  private final PeerLane bulk;
+  private final PeerStream control;
+  private final PeerStream bulk;
   private List<URI> urls;
   private long openedNanos;
   private long heardNanos;
@@ -75,8 +75,10 @@ final class PeerLink {
     this.urls = urls;
     this.owner = owner;
     control =
-        new PeerLane(loop, PeerLane.Bounds.CONTROL, urls, channels, headers, new LaneOwner(true));
-    bulk = new PeerLane(loop, PeerLane.Bounds.BULK, urls, channels, headers, new LaneOwner(false));
+        new PeerStream(
+            loop, PeerStream.Bounds.CONTROL, urls, channels, headers, new LaneOwner(true));
+    bulk =
+        new PeerStream(loop, PeerStream.Bounds.BULK, urls, channels, headers, new LaneOwner(false));
   }
 
   /// Opens what is not open yet.
@@ -105,7 +107,7 @@ final class PeerLink {
     lane(message).send(PeerCodec.write(message));
   }
 
-  private PeerLane lane(PeerMessage message) {
+  private PeerStream lane(PeerMessage message) {
     return switch (message) {
       case PeerMessage.Consensus(Message consensus) ->
           consensus instanceof Message.Append ? bulk : control;
@@ -177,7 +179,7 @@ final class PeerLink {
 
   /// What becomes of one of the lanes. The member counts as connected while both stand: what is
   /// sent on a lane that does not is lost.
-  private final class LaneOwner implements PeerLane.Owner {
+  private final class LaneOwner implements PeerStream.Owner {
     private final boolean tellsRefusals;
 
     /// @param tellsRefusals one lane is enough for that: the other meets the same

@@ -5,13 +5,13 @@ import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.Outbox;
 import io.kvorum.node.core.replica.RequestIds;
-import io.kvorum.node.server.MemberConfig;
+import io.kvorum.node.runtime.rpc.RequestDecoding;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.comparison.StateHashes;
-import io.kvorum.node.server.front.ReadableCalls;
-import io.kvorum.node.server.lease.LeaseDesk;
+import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.server.lease.LeaseRequests;
 import io.kvorum.node.server.peer.PeerTransport.Self;
-import io.kvorum.node.server.stage.AgreementStage;
+import io.kvorum.node.server.stage.RaftStage;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
@@ -19,10 +19,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// This member among the others: what it serves them, its links, its calls to the leader. All of it
-/// runs on the agreement loop.
+/// runs on the Raft loop.
 public final class PeerNetwork {
   private final MemberConfig config;
-  private final AgreementStage agreement;
+  private final RaftStage raftStage;
   private final PeerPort port;
   private final PeerChannels channels;
   private final PeerTransport transport;
@@ -36,24 +36,24 @@ public final class PeerNetwork {
   public record Hooks(Runnable onRemoved, Predicate<MemberId> snapshotReaders) {}
 
   public PeerNetwork(
-      MemberConfig config, AgreementStage agreement, PeerPort port, Backend backend, Hooks hooks) {
+      MemberConfig config, RaftStage raftStage, PeerPort port, Backend backend, Hooks hooks) {
     this.config = config;
-    this.agreement = agreement;
+    this.raftStage = raftStage;
     this.port = port;
     MemberConfig.Identity identity = config.identity();
     List<String> urls = config.peers().advertiseUrls().stream().map(URI::toString).toList();
     var self = new Self(identity.clusterId(), new MemberId(identity.memberId()), urls);
-    channels = new PeerChannels(port.loops(), agreement.loop(), config.peers().tls());
+    channels = new PeerChannels(port.loops(), raftStage.loop(), config.peers().tls());
     transport =
         new PeerTransport(
             self,
-            agreement,
+            raftStage,
             channels,
             backend.counters(),
             hooks.onRemoved(),
             hooks.snapshotReaders());
     leaderClient =
-        new LeaderClient(agreement, transport, channels, config.timing().requestTimeoutMillis());
+        new LeaderClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
   }
 
   public Outbox outbox() {
@@ -67,26 +67,27 @@ public final class PeerNetwork {
   /// Serves the others, and connects to the members that are known.
   public void start(
       Backend backend,
-      LeaseDesk leases,
+      LeaseRequests leases,
       RequestIds ids,
       SnapshotCalls snapshots,
       StateHashes hashes) {
-    var peers = new PeerService(backend, agreement, transport, leases, ids, snapshots, hashes);
+    var peers = new PeerService(backend, raftStage, transport, leases, ids, snapshots, hashes);
     service = peers;
     long clusterId = config.identity().clusterId();
     var self = new MemberId(config.identity().memberId());
     var gate =
-        new PeerGate(clusterId, self, id -> backend.cluster().isRemoved(id), transport::admits);
-    port.serve(ServerInterceptors.intercept(ReadableCalls.of(peers.bindService()), gate));
-    agreement.loop().execute(transport::start);
+        new PeerInterceptor(
+            clusterId, self, id -> backend.cluster().isRemoved(id), transport::admits);
+    port.serve(ServerInterceptors.intercept(RequestDecoding.of(peers.bindService()), gate));
+    raftStage.loop().execute(transport::start);
   }
 
   /// Connects to a member before the log has told of it.
   public void introduce(MemberId member, List<String> peerUrls) {
-    agreement.loop().execute(() -> transport.link(member, peerUrls));
+    raftStage.loop().execute(() -> transport.link(member, peerUrls));
   }
 
-  /// Follows the members of the cluster; on the agreement loop.
+  /// Follows the members of the cluster; on the Raft loop.
   public void follow(Cluster cluster) {
     transport.follow(cluster);
     if (service != null) {
@@ -94,7 +95,7 @@ public final class PeerNetwork {
     }
   }
 
-  /// Follows who leads, or that nobody does; on the agreement loop.
+  /// Follows who leads, or that nobody does; on the Raft loop.
   public void follow(MemberId leader) {
     transport.follow(leader);
     if (service != null) {
@@ -103,7 +104,7 @@ public final class PeerNetwork {
     leaderClient.follow(leader);
   }
 
-  /// Sends what the replica has queued; on the agreement loop.
+  /// Sends what the replica has queued; on the Raft loop.
   public void flush() {
     transport.flush();
   }
@@ -119,7 +120,7 @@ public final class PeerNetwork {
   public record SnapshotLine(io.grpc.ManagedChannel channel, io.grpc.Metadata headers) {}
 
   public void close() {
-    agreement
+    raftStage
         .loop()
         .execute(() -> {
           transport.close();

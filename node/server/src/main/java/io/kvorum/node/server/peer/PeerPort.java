@@ -7,16 +7,16 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.kvorum.node.proto.peer.PeerGrpc;
-import io.kvorum.node.server.MemberConfig;
-import io.kvorum.node.server.PeerTls;
-import io.kvorum.node.server.config.StartFailure;
-import io.kvorum.node.server.front.FrameLimits;
-import io.kvorum.node.server.limits.ConnectionLimit;
-import io.kvorum.node.server.limits.ConnectionMemory;
-import io.kvorum.node.server.limits.OpenFiles;
-import io.kvorum.node.server.limits.Plain;
-import io.kvorum.node.server.tls.AcceptingTls;
-import io.kvorum.node.server.tls.RenewingSslContext;
+import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.runtime.limits.ConnectionLimit;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.limits.OpenFiles;
+import io.kvorum.node.runtime.port.FrameLimits;
+import io.kvorum.node.runtime.rpc.NoCompression;
+import io.kvorum.node.runtime.tls.PeerTls;
+import io.kvorum.node.runtime.tls.ReloadingSslContext;
+import io.kvorum.node.runtime.tls.ServerTls;
+import io.kvorum.node.server.config.MemberConfig;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
@@ -68,7 +68,7 @@ public final class PeerPort implements AutoCloseable {
           new DefaultThreadFactory("agreement", true),
           Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
   private final ConnectionLimit connections;
-  private final HandlerRegistry clients = new NoClients();
+  private final HandlerRegistry clients = new WrongPortHandler();
   private volatile Collection<ServerMethodDefinition<?, ?>> served = List.of();
   private @Nullable Server server;
 
@@ -81,14 +81,16 @@ public final class PeerPort implements AutoCloseable {
         new ConnectionLimit("members", OpenFiles.ofProcess().share(), new ConnectionMemory(held));
   }
 
-  /// One thread, which the member's agreement shares.
+  /// One thread, which the member's Raft shares.
   public EventLoopGroup loops() {
     return loops;
   }
 
   /// Tells whoever asks that this member has no data and founds this cluster.
   public void tellFounding(long clusterId) {
-    serve(ServerInterceptors.intercept(new PeerGrpc.PeerImplBase() {}, new FounderGate(clusterId)));
+    serve(
+        ServerInterceptors.intercept(
+            new PeerGrpc.PeerImplBase() {}, new BootstrapInterceptor(clusterId)));
   }
 
   /// Opens the port if it isn't, and serves this from now on.
@@ -105,14 +107,13 @@ public final class PeerPort implements AutoCloseable {
 
   private NettyServerBuilder builder() {
     Iterator<InetSocketAddress> listen = config.listen().iterator();
-    AcceptingTls tls =
-        config.secure() ? config.tls().flatMap(PeerTls::accepting).orElseThrow() : null;
+    ServerTls tls = config.secure() ? config.tls().flatMap(PeerTls::accepting).orElseThrow() : null;
     NettyServerBuilder builder =
         FrameLimits.limit(
             NettyServerBuilder.forAddress(
                 listen.next(),
                 FrameLimits.credentials(
-                    tls == null ? null : new RenewingSslContext(tls::context),
+                    tls == null ? null : new ReloadingSslContext(tls::context),
                     config.plain(),
                     maxMessageBytes())),
             MAX_CALLS);
@@ -126,7 +127,7 @@ public final class PeerPort implements AutoCloseable {
         .initialFlowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
         .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
         .maxInboundMessageSize(maxMessageBytes())
-        .decompressorRegistry(Plain.MESSAGES)
+        .decompressorRegistry(NoCompression.MESSAGES)
         .maxConnectionIdle(IDLE_SECONDS, TimeUnit.SECONDS)
         .permitKeepAliveTime(PERMITTED_PING_SECONDS, TimeUnit.SECONDS)
         .permitKeepAliveWithoutCalls(true);

@@ -24,16 +24,16 @@ import io.kvorum.node.proto.peer.StateHash;
 import io.kvorum.node.proto.peer.TimeToLiveReply;
 import io.kvorum.node.proto.peer.TimeToLiveRequest;
 import io.kvorum.node.proto.peer.Welcome;
-import io.kvorum.node.server.api.ApiError;
+import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.comparison.StateHashes;
 import io.kvorum.node.server.lease.LeaderCalls.TimeToLive;
-import io.kvorum.node.server.lease.LeaseDesk;
+import io.kvorum.node.server.lease.LeaseRequests;
 import io.kvorum.node.server.peer.PeerHeaders.Sender;
-import io.kvorum.node.server.stage.AgreementStage;
 import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.server.stage.RaftStage;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -43,12 +43,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// What this member does for others, on the agreement loop.
+/// What this member does for others, on the Raft loop.
 final class PeerService extends PeerGrpc.PeerImplBase {
   private final Backend backend;
-  private final AgreementStage agreement;
+  private final RaftStage raftStage;
   private final PeerTransport transport;
-  private final LeaseDesk leases;
+  private final LeaseRequests leases;
   private final RequestIds ids;
   private final SnapshotCalls snapshots;
   private final StateHashes hashes;
@@ -56,14 +56,14 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
   PeerService(
       Backend backend,
-      AgreementStage agreement,
+      RaftStage raftStage,
       PeerTransport transport,
-      LeaseDesk leases,
+      LeaseRequests leases,
       RequestIds ids,
       SnapshotCalls snapshots,
       StateHashes hashes) {
     this.backend = backend;
-    this.agreement = agreement;
+    this.raftStage = raftStage;
     this.transport = transport;
     this.leases = leases;
     this.ids = ids;
@@ -75,7 +75,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
   @Override
   public StreamObserver<Parcel> deliver(StreamObserver<Welcome> client) {
-    Sender sender = PeerGate.SENDER.get();
+    Sender sender = PeerInterceptor.SENDER.get();
     var stream = new Inbound(sender, (ServerCallStreamObserver<Welcome>) client);
     inbound.computeIfAbsent(sender.from(), _ -> new LinkedHashSet<>()).add(stream);
     transport.greeted(sender);
@@ -99,7 +99,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   void endStrangers() {
     for (MemberId member : List.copyOf(inbound.keySet())) {
       if (!transport.admits(member)) {
-        end(member, PeerGate.STRANGER, new Metadata());
+        end(member, PeerInterceptor.STRANGER, new Metadata());
       }
     }
   }
@@ -137,7 +137,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
         return;
       }
       messages.forEach(message -> transport.received(sender.from(), message));
-      agreement.postLocally(
+      raftStage.postLocally(
           replica -> messages.forEach(message -> replica.receive(sender.from(), message)));
     }
 
@@ -175,7 +175,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
   @Override
   public void describe(DescribeRequest request, StreamObserver<ClusterDescription> client) {
-    client.onNext(ClusterDescriptions.write(backend.clusterId(), backend.cluster()));
+    client.onNext(ClusterDescriptionCodec.write(backend.clusterId(), backend.cluster()));
     client.onCompleted();
   }
 
@@ -219,7 +219,8 @@ final class PeerService extends PeerGrpc.PeerImplBase {
                 }
               }
             }));
-    finish(promoted, client, cluster -> ClusterDescriptions.write(backend.clusterId(), cluster));
+    finish(
+        promoted, client, cluster -> ClusterDescriptionCodec.write(backend.clusterId(), cluster));
   }
 
   private static <V, R> void finish(
@@ -255,20 +256,20 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   public void openSnapshot(
       io.kvorum.node.proto.peer.OpenSnapshotRequest request,
       StreamObserver<io.kvorum.node.proto.peer.SnapshotManifest> client) {
-    snapshots.open(PeerGate.SENDER.get().from(), request, client);
+    snapshots.open(PeerInterceptor.SENDER.get().from(), request, client);
   }
 
   @Override
   public void readFile(
       io.kvorum.node.proto.peer.ReadFileRequest request,
       StreamObserver<io.kvorum.node.proto.peer.FileChunk> client) {
-    snapshots.read(PeerGate.SENDER.get().from(), request, client);
+    snapshots.read(PeerInterceptor.SENDER.get().from(), request, client);
   }
 
   @Override
   public void closeSnapshot(
       io.kvorum.node.proto.peer.CloseSnapshotRequest request,
       StreamObserver<io.kvorum.node.proto.peer.CloseSnapshotReply> client) {
-    snapshots.close(PeerGate.SENDER.get().from(), request, client);
+    snapshots.close(PeerInterceptor.SENDER.get().from(), request, client);
   }
 }

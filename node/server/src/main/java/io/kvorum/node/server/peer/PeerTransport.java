@@ -7,10 +7,10 @@ import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.core.replica.Outbox;
 import io.kvorum.node.core.replica.PeerMessage;
-import io.kvorum.node.server.api.Counters;
 import io.kvorum.node.server.api.PeerUrls;
 import io.kvorum.node.server.peer.PeerHeaders.Sender;
-import io.kvorum.node.server.stage.AgreementStage;
+import io.kvorum.node.server.stage.RaftStage;
+import io.kvorum.node.server.status.MemberCounters;
 import java.net.URI;
 import java.util.List;
 import java.util.Set;
@@ -19,8 +19,8 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/// All links to other members, on the agreement loop: what the replica sends is queued on the link
-/// and leaves at the end of its run.
+/// All links to other members, on the Raft loop: what the replica sends is queued on the link and
+/// leaves at the end of its run.
 public final class PeerTransport implements Outbox {
   private static final long SIGN_INTERVAL_MILLIS = 1_000;
 
@@ -28,9 +28,9 @@ public final class PeerTransport implements Outbox {
   private static final int MAX_STRANGERS = 7;
 
   private final Self self;
-  private final AgreementStage agreement;
+  private final RaftStage raftStage;
   private final PeerChannels channels;
-  private final Counters counters;
+  private final MemberCounters counters;
   private final Runnable onRemoved;
   private final Predicate<MemberId> snapshotReaders;
   private final TreeMap<MemberId, PeerLink> links = new TreeMap<>();
@@ -55,23 +55,23 @@ public final class PeerTransport implements Outbox {
   /// @param snapshotReaders whether a member is fetching a snapshot from this one
   PeerTransport(
       Self self,
-      AgreementStage agreement,
+      RaftStage raftStage,
       PeerChannels channels,
-      Counters counters,
+      MemberCounters counters,
       Runnable onRemoved,
       Predicate<MemberId> snapshotReaders) {
     this.self = self;
-    this.agreement = agreement;
+    this.raftStage = raftStage;
     this.channels = channels;
     this.counters = counters;
     this.onRemoved = onRemoved;
     this.snapshotReaders = snapshotReaders;
   }
 
-  /// Begins to show signs of life; on the agreement loop.
+  /// Begins to show signs of life; on the Raft loop.
   void start() {
     var _ =
-        agreement
+        raftStage
             .loop()
             .scheduleWithFixedDelay(
                 () -> links.values().forEach(link -> link.watch(System.nanoTime())),
@@ -134,7 +134,7 @@ public final class PeerTransport implements Outbox {
     }
     var link =
         new PeerLink(
-            peer, urls, agreement.loop(), channels::open, () -> headersFor(peer), new LinkOwner());
+            peer, urls, raftStage.loop(), channels::open, () -> headersFor(peer), new LinkOwner());
     links.put(peer, link);
     link.open();
   }
@@ -222,19 +222,19 @@ public final class PeerTransport implements Outbox {
     @Override
     public void connected(MemberId peer, boolean keepsTerms) {
       counters.peer(peer.value()).connections.increment();
-      agreement.postLocally(replica -> replica.connected(peer, keepsTerms));
+      raftStage.postLocally(replica -> replica.connected(peer, keepsTerms));
     }
 
     @Override
     public void disconnected(MemberId peer) {
       counters.peer(peer.value()).connections.decrement();
       counters.peer(peer.value()).disconnections.increment();
-      agreement.postLocally(replica -> replica.disconnected(peer));
+      raftStage.postLocally(replica -> replica.disconnected(peer));
     }
 
     @Override
     public void unreachable(MemberId peer) {
-      agreement.postLocally(replica -> replica.peerUnreachable(peer));
+      raftStage.postLocally(replica -> replica.peerUnreachable(peer));
     }
 
     @Override

@@ -9,7 +9,7 @@ import io.kvorum.node.proto.peer.OpenSnapshotRequest;
 import io.kvorum.node.proto.peer.ReadFileRequest;
 import io.kvorum.node.proto.peer.SnapshotManifest;
 
-/// Serves the state to members that fetch it; called on the agreement loop, answered off it.
+/// Serves the state to members that fetch it; called on the Raft loop, answered off it.
 public interface SnapshotCalls {
   void open(MemberId reader, OpenSnapshotRequest request, StreamObserver<SnapshotManifest> client);
 

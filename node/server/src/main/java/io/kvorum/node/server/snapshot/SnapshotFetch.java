@@ -14,11 +14,11 @@ import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.proto.peer.ReadFileRequest;
 import io.kvorum.node.proto.peer.SnapshotFile;
 import io.kvorum.node.proto.peer.SnapshotManifest;
-import io.kvorum.node.server.api.Counters;
 import io.kvorum.node.server.peer.PeerNetwork;
 import io.kvorum.node.server.peer.PeerNetwork.SnapshotLine;
-import io.kvorum.node.server.stage.AgreementStage;
-import io.kvorum.node.server.store.StoreFailure;
+import io.kvorum.node.server.stage.RaftStage;
+import io.kvorum.node.server.status.MemberCounters;
+import io.kvorum.node.storage.rocksdb.StoreFailure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -50,11 +50,11 @@ public final class SnapshotFetch {
   private static final long RETRY_MILLIS = 300;
   private static final long OPEN_SECONDS = 60;
 
-  private final StateHome home;
+  private final StateHolder home;
   private final Path folder;
   private final PeerNetwork network;
-  private final AgreementStage agreement;
-  private final Counters counters;
+  private final RaftStage raftStage;
+  private final MemberCounters counters;
   private final Consumer<Throwable> onFailure;
   private final Map<Snapshot, Path> fetched = new ConcurrentHashMap<>();
 
@@ -65,16 +65,16 @@ public final class SnapshotFetch {
   private volatile boolean closing;
 
   public SnapshotFetch(
-      StateHome home,
+      StateHolder home,
       Path folder,
       PeerNetwork network,
-      AgreementStage agreement,
-      Counters counters,
+      RaftStage raftStage,
+      MemberCounters counters,
       Consumer<Throwable> onFailure) {
     this.home = home;
     this.folder = folder;
     this.network = network;
-    this.agreement = agreement;
+    this.raftStage = raftStage;
     this.counters = counters;
     this.onFailure = onFailure;
     clear();
@@ -101,11 +101,11 @@ public final class SnapshotFetch {
     }
   }
 
-  /// Begins a fetch; on the agreement loop, which is told how it ends.
+  /// Begins a fetch; on the Raft loop, which is told how it ends.
   public void start(SnapshotOffer offer) {
     Optional<SnapshotLine> line = network.lineTo(offer.from());
     if (line.isEmpty()) {
-      agreement.post(replica -> replica.snapshotFailed(offer));
+      raftStage.post(replica -> replica.snapshotFailed(offer));
       return;
     }
     worker = Thread.ofVirtual().name("snapshot-fetch").start(() -> fetchAll(offer, line.get()));
@@ -116,14 +116,14 @@ public final class SnapshotFetch {
       Snapshot content = fetch(offer, line);
       counters.peer(offer.from().value()).snapshotsReceived.increment();
       LOG.info("fetched a snapshot at {} from member {}", content.position(), offer.from());
-      agreement.post(replica -> replica.snapshotFetched(offer, content));
+      raftStage.post(replica -> replica.snapshotFetched(offer, content));
     } catch (IOException | RuntimeException failure) {
       counters.peer(offer.from().value()).snapshotsLost.increment();
       if (isOfNewerProgram(failure)) {
         onFailure.accept(failure);
       } else if (!closing) {
         LOG.warn("a snapshot could not be fetched from member {}", offer.from(), failure);
-        agreement.post(replica -> replica.snapshotFailed(offer));
+        raftStage.post(replica -> replica.snapshotFailed(offer));
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
@@ -240,7 +240,7 @@ public final class SnapshotFetch {
   }
 
   private Snapshot checked(SnapshotOffer offer, Path target) throws IOException {
-    StateHome.Content content = home.inspect(target);
+    StateHolder.Content content = home.inspect(target);
     long wanted = offer.snapshot().position().index();
     if (content.appliedIndex() < wanted) {
       throw new IOException(

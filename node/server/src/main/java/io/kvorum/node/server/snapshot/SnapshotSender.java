@@ -13,9 +13,9 @@ import io.kvorum.node.proto.peer.OpenSnapshotRequest;
 import io.kvorum.node.proto.peer.ReadFileRequest;
 import io.kvorum.node.proto.peer.SnapshotFile;
 import io.kvorum.node.proto.peer.SnapshotManifest;
-import io.kvorum.node.server.api.Counters;
 import io.kvorum.node.server.peer.SnapshotCalls;
-import io.kvorum.node.server.store.RocksStore;
+import io.kvorum.node.server.status.MemberCounters;
+import io.kvorum.node.storage.rocksdb.RocksStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -55,9 +55,9 @@ public final class SnapshotSender implements SnapshotCalls {
   /// A reader that takes nothing for so long has gone.
   private static final long STALL_MILLIS = 30_000;
 
-  private final StateHome home;
+  private final StateHolder home;
   private final Path folder;
-  private final Counters counters;
+  private final MemberCounters counters;
   private final Map<Long, Session> sessions = new ConcurrentHashMap<>();
 
   /// One member's fetch.
@@ -77,7 +77,7 @@ public final class SnapshotSender implements SnapshotCalls {
   }
 
   /// @param folder a folder on the state's file system, for checkpoints
-  public SnapshotSender(StateHome home, Path folder, Counters counters) {
+  public SnapshotSender(StateHolder home, Path folder, MemberCounters counters) {
     this.home = home;
     this.folder = folder;
     this.counters = counters;

@@ -1,7 +1,7 @@
 package io.kvorum.node.server.snapshot;
 
 import io.kvorum.node.core.raft.LogPosition;
-import io.kvorum.node.server.store.StoreFailure;
+import io.kvorum.node.storage.rocksdb.StoreFailure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -11,7 +11,6 @@ import io.kvorum.node.core.replica.Applier;
 import io.kvorum.node.core.replica.ApplyWork;
 import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.core.replica.Cluster;
-import io.kvorum.node.server.MemberEvents;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Applies committed entries on its own thread: everything that waits becomes one write to the
-/// store. Then, in this order: the view is published, agreement is told of changed members and the
+/// store. Then, in this order: the view is published, Raft is told of changed members and the
 /// lessor of changed leases, callers are answered, and observers get the events. So an answered
 /// caller finds what it wrote, and a member that learns of a change knows it before anybody hears
 /// that it is done.
@@ -42,7 +41,7 @@ public final class ApplyStage {
 
   private final Mailbox<ApplyWork> mailbox = new Mailbox<>(Integer.MAX_VALUE);
   private final Wiring wiring;
-  private final AnswerBatch answers;
+  private final ResponseBatch answers;
   private final StageThread thread;
   private final Map<Snapshot, CompletableFuture<Void>> restores = new ConcurrentHashMap<>();
   private final List<Runnable> refreshed = new ArrayList<>();
@@ -60,8 +59,8 @@ public final class ApplyStage {
   /// @param leases is told before callers are answered
   /// @param observers are told after
   public record Wiring(
-      AgreementStage agreement,
-      Views views,
+      RaftStage raftStage,
+      LatestView views,
       Restoring restoring,
       StateObserver leases,
       List<StateObserver> observers,
@@ -82,8 +81,8 @@ public final class ApplyStage {
     this.appliedIndex = kv.appliedIndex();
     this.cluster = cluster;
     this.answers =
-        new AnswerBatch(
-            (own, answer) -> wiring.agreement().post(replica -> replica.ownAnswer(own, answer)));
+        new ResponseBatch(
+            (own, answer) -> wiring.raftStage().post(replica -> replica.ownAnswer(own, answer)));
     this.thread = new StageThread("apply", this::run, onFailure);
   }
 
@@ -223,13 +222,13 @@ public final class ApplyStage {
   private void tell(List<Entry> entries, @Nullable AppliedReport report) {
     if (report != null) {
       cluster = report.cluster();
-      wiring.agreement().post(replica -> replica.applied(report));
+      wiring.raftStage().post(replica -> replica.applied(report));
     }
     appliedIndex = entries.getLast().index();
     bytesSinceTold += bytesOf(entries);
     if (bytesSinceTold >= TELL_AFTER_BYTES) {
       bytesSinceTold = 0;
-      wiring.agreement().post(_ -> {});
+      wiring.raftStage().post(_ -> {});
     }
   }
 
@@ -247,7 +246,7 @@ public final class ApplyStage {
     AppliedReport report = applier.restored(restored.kv(), restored.cluster(), view.featureLevel());
     cluster = report.cluster();
     wiring.views().publish(view);
-    wiring.agreement().post(replica -> replica.applied(report));
+    wiring.raftStage().post(replica -> replica.applied(report));
     appliedIndex = report.index();
     wiring.leases().restored(view);
     CompletableFuture<Void> waiting = restores.remove(snapshot);

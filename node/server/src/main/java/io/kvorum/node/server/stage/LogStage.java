@@ -5,7 +5,6 @@ import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.HardState;
 import io.kvorum.node.core.raft.Snapshot;
 import io.kvorum.node.core.replica.LogWork;
-import io.kvorum.node.server.MemberEvents;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

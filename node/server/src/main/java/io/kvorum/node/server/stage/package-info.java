@@ -1,4 +1,4 @@
-/// The member's stages: agreement, log and apply, each with one writer and a bounded queue.
+/// The member's stages: Raft, log and apply, each with one writer and a bounded queue.
 @NullMarked
 package io.kvorum.node.server.stage;
 

@@ -1,12 +1,12 @@
 package io.kvorum.node.server.v2;
 
 import io.kvorum.node.core.replica.MemberRecord;
+import io.kvorum.node.runtime.http.HttpAnswer;
+import io.kvorum.node.runtime.http.HttpCall;
+import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.http.UploadMemory;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClusterService;
-import io.kvorum.node.server.http.HttpAnswer;
-import io.kvorum.node.server.http.HttpCall;
-import io.kvorum.node.server.http.HttpPages;
-import io.kvorum.node.server.http.UploadRoom;
 import io.kvorum.node.server.stage.StateObserver;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.Collection;
@@ -41,12 +41,12 @@ public final class V2Api implements HttpPages {
 
   private final Backend backend;
   private final ClusterService members;
-  private final Watches watches;
-  private final Counts counts = new Counts();
-  private final KeysTalk.Parts keys;
-  private final Body.Limits limits;
-  private final Stats stats;
-  private final Expiry expiry;
+  private final V2Watches watches;
+  private final V2Counters counts = new V2Counters();
+  private final V2KeysHandler.Parts keys;
+  private final BufferedBody.Limits limits;
+  private final V2Stats stats;
+  private final V2Expiry expiry;
 
   /// @param name of this member
   /// @param nanosNow since 1970
@@ -58,15 +58,15 @@ public final class V2Api implements HttpPages {
       LongSupplier nanosNow) {
     this.backend = backend;
     this.members = members;
-    watches = new Watches(backend, counts);
+    watches = new V2Watches(backend, counts);
     int maxBody =
         (int)
             Math.min((long) FORM_FACTOR * maxRequestBytes + FORM_OVERHEAD, Integer.MAX_VALUE - 8L);
     long room = Math.max(Runtime.getRuntime().maxMemory() / HEAP_SHARE, maxBody);
-    limits = new Body.Limits(maxBody, new UploadRoom(room));
-    keys = new KeysTalk.Parts(backend, watches, counts, nanosNow, limits);
-    stats = new Stats(backend, name, nanosNow);
-    expiry = new Expiry(backend, nanosNow);
+    limits = new BufferedBody.Limits(maxBody, new UploadMemory(room));
+    keys = new V2KeysHandler.Parts(backend, watches, counts, nanosNow, limits);
+    stats = new V2Stats(backend, name, nanosNow);
+    expiry = new V2Expiry(backend, nanosNow);
   }
 
   /// Who must follow the state machine for watches.
@@ -74,8 +74,8 @@ public final class V2Api implements HttpPages {
     return watches;
   }
 
-  /// Begins to look for what expires. On the agreement loop, whether pages are served or not: what
-  /// one member wrote any leader must end.
+  /// Begins to look for what expires. On the Raft loop, whether pages are served or not: what one
+  /// member wrote any leader must end.
   public void start(EventExecutor loop) {
     expiry.start(loop);
     var _ =
@@ -88,7 +88,7 @@ public final class V2Api implements HttpPages {
   }
 
   @Override
-  public @Nullable Talker talker(HttpCall call) {
+  public @Nullable HandlerFactory handlerFactory(HttpCall call) {
     String path = call.path();
     boolean changes =
         switch (call.method()) {
@@ -99,7 +99,7 @@ public final class V2Api implements HttpPages {
     if (isAt(path, KEYS) && (changes || reads)) {
       String key = path.equals(KEYS) ? "/" : withoutSlash(path.substring(KEYS.length()));
       return reply -> {
-        var talk = new KeysTalk(keys, call, key, reply);
+        var talk = new V2KeysHandler(keys, call, key, reply);
         talk.read();
         return talk;
       };
@@ -108,7 +108,7 @@ public final class V2Api implements HttpPages {
       return null;
     }
     return reply -> {
-      var talk = new MembersTalk(backend, members, call, idIn(path), reply, limits);
+      var talk = new V2MembersHandler(backend, members, call, idIn(path), reply, limits);
       talk.read();
       return talk;
     };
@@ -152,7 +152,7 @@ public final class V2Api implements HttpPages {
               call,
               stats.leads()
                   ? json(200, stats.followers())
-                  : MembersTalk.message(403, "not current leader"));
+                  : V2MembersHandler.message(403, "not current leader"));
       default -> HttpAnswer.notFound();
     };
   }
@@ -167,7 +167,7 @@ public final class V2Api implements HttpPages {
 
   private HttpAnswer members(HttpCall call, String path) {
     if (backend.accounts().enabled()) {
-      return MembersTalk.message(401, V2Error.NO_USERS);
+      return V2MembersHandler.message(401, V2Error.NO_USERS);
     }
     if (!call.method().equals("GET")) {
       return HttpAnswer.methodNotAllowed(MEMBER_METHODS);
@@ -187,14 +187,14 @@ public final class V2Api implements HttpPages {
                   .filter(member -> member.id().value() == backend.leader().memberId())
                   .findFirst()
                   .map(leader -> json(200, json(leader) + "\n"))
-                  .orElseGet(() -> MembersTalk.message(503, "During election"));
-          default -> MembersTalk.message(404, "Not found");
+                  .orElseGet(() -> V2MembersHandler.message(503, "During election"));
+          default -> V2MembersHandler.message(404, "Not found");
         };
     return answer.with(List.of(clusterId(backend)));
   }
 
   private static String json(MemberRecord member) {
-    return MembersTalk.json(
+    return V2MembersHandler.json(
         member.id().value(),
         member.attributes().name(),
         member.peerUrls(),
@@ -209,6 +209,6 @@ public final class V2Api implements HttpPages {
   }
 
   static Map.Entry<String, String> clusterId(Backend backend) {
-    return Map.entry("x-etcd-cluster-id", Stats.id(backend.clusterId()));
+    return Map.entry("x-etcd-cluster-id", V2Stats.id(backend.clusterId()));
   }
 }

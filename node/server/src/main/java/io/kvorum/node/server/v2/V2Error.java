@@ -2,8 +2,8 @@ package io.kvorum.node.server.v2;
 
 import io.kvorum.node.core.kv.Outcome;
 import io.kvorum.node.core.kv.V2Refusal;
-import io.kvorum.node.server.http.HttpAnswer;
-import io.kvorum.node.server.http.JsonText;
+import io.kvorum.node.runtime.http.HttpAnswer;
+import io.kvorum.node.runtime.http.JsonText;
 import java.util.List;
 import java.util.Map;
 

@@ -2,8 +2,8 @@ package io.kvorum.node.server.watch;
 
 import io.kvorum.node.core.kv.KeyRange;
 import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.server.api.ApiError;
-import io.kvorum.node.server.api.Caller;
+import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.server.api.ClientIdentity;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -20,7 +20,7 @@ public final class LocalWatch implements AutoCloseable {
   private final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
 
   /// Watches from a revision on, for as long as the owner may read the keys.
-  public LocalWatch(WatchHub hub, Caller owner, KeyRange range, long startRevision) {
+  public LocalWatch(WatchHub hub, ClientIdentity owner, KeyRange range, long startRevision) {
     this.hub = hub;
     this.stream = new WatchStream(ImmediateEventExecutor.INSTANCE, new Client());
     hub.open(stream);

@@ -12,12 +12,12 @@ import io.kvorum.node.core.kv.Outcome;
 import io.kvorum.node.core.kv.View;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.server.api.ApiError;
-import io.kvorum.node.server.api.Caller;
-import io.kvorum.node.server.api.Counters;
+import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.stage.Mailbox;
 import io.kvorum.node.server.stage.StageThread;
 import io.kvorum.node.server.stage.StateObserver;
+import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.watch.EventWriter.Written;
 import io.kvorum.node.server.watch.Watcher.Place;
 import io.netty.util.concurrent.EventExecutor;
@@ -73,7 +73,7 @@ public final class WatchHub implements StateObserver {
   private final WatchSource source;
   private final Executor readers;
   private final Consumer<Throwable> onFailure;
-  private final Counters counters;
+  private final MemberCounters counters;
   private final Settings settings;
   private final Mailbox<Runnable> mailbox = new Mailbox<>(Integer.MAX_VALUE);
   private final AtomicLong queuedBytes = new AtomicLong();
@@ -141,7 +141,7 @@ public final class WatchHub implements StateObserver {
   public WatchHub(
       WatchSource source,
       Executor readers,
-      Counters counters,
+      MemberCounters counters,
       Settings settings,
       Consumer<Throwable> onFailure) {
     this.source = source;
@@ -263,7 +263,8 @@ public final class WatchHub implements StateObserver {
     });
   }
 
-  private static @Nullable ApiError refusal(Caller owner, KeyRange range, Accounts accounts) {
+  private static @Nullable ApiError refusal(
+      ClientIdentity owner, KeyRange range, Accounts accounts) {
     return owner.laterRefusal(accounts, access -> access.read(range));
   }
 
@@ -293,7 +294,11 @@ public final class WatchHub implements StateObserver {
   /// @param requestedId 0: any
   /// @param startRevision 0: from now on
   record Create(
-      WatchStream stream, Watcher.Wish wish, Caller owner, long requestedId, long startRevision) {}
+      WatchStream stream,
+      Watcher.Wish wish,
+      ClientIdentity owner,
+      long requestedId,
+      long startRevision) {}
 
   void open(WatchStream stream) {
     counters.watchStreams.increment();

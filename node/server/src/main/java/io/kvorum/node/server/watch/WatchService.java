@@ -11,9 +11,9 @@ import io.kvorum.node.proto.etcd.WatchCreateRequest.FilterType;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.server.api.ApiError;
+import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Backend;
-import io.kvorum.node.server.api.Caller;
+import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.api.OpenStreams;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
@@ -66,7 +66,7 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
       implements StreamObserver<WatchRequest>, WatchStream.Client {
     private final WatchHub hub;
     private final Backend backend;
-    private final Caller.Credentials credentials;
+    private final ClientIdentity.Credentials credentials;
     private final ServerCallStreamObserver<WatchResponse> call;
     private final WatchStream stream;
     private Runnable unregister = () -> {};
@@ -77,7 +77,7 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
     Connection(WatchHub hub, Backend backend, ServerCallStreamObserver<WatchResponse> call) {
       this.hub = hub;
       this.backend = backend;
-      this.credentials = Caller.Credentials.current();
+      this.credentials = ClientIdentity.Credentials.current();
       this.call = call;
       EventExecutor current = ThreadExecutorMap.currentExecutor();
       this.stream =
@@ -137,7 +137,7 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
 
     private void create(WatchCreateRequest request) {
       KeyRange range = range(request);
-      Caller caller = credentials.caller();
+      ClientIdentity caller = credentials.caller();
       ApiError refusal = caller.refusal(backend.accounts(), access -> access.read(range));
       if (refusal != null) {
         hub.refuse(stream, cancelReason(refusal));

@@ -2,7 +2,7 @@ package io.kvorum.node.server.watch;
 
 import io.kvorum.node.core.kv.Event;
 import io.kvorum.node.core.kv.KeyRange;
-import io.kvorum.node.server.api.Caller;
+import io.kvorum.node.server.api.ClientIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +15,7 @@ final class Watcher {
   private final WatchStream stream;
   private final long id;
   private final Wish wish;
-  private final Caller owner;
+  private final ClientIdentity owner;
   private long next;
   private Place place = Place.STALLED;
   private long lastSentNanos;
@@ -55,7 +55,7 @@ final class Watcher {
     }
   }
 
-  Watcher(WatchStream stream, long id, Wish wish, Caller owner, long next, long nowNanos) {
+  Watcher(WatchStream stream, long id, Wish wish, ClientIdentity owner, long next, long nowNanos) {
     this.stream = stream;
     this.id = id;
     this.wish = wish;
@@ -81,7 +81,7 @@ final class Watcher {
   }
 
   /// Who watches, as it was known at the beginning.
-  Caller owner() {
+  ClientIdentity owner() {
     return owner;
   }
 

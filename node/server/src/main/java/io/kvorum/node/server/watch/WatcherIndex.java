@@ -1,6 +1,7 @@
 package io.kvorum.node.server.watch;
 
 import io.kvorum.node.core.kv.Bytes;
+import io.kvorum.node.core.kv.IntervalIndex;
 import io.kvorum.node.core.kv.KeyRange;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

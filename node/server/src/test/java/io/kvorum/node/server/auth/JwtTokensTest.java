@@ -11,8 +11,8 @@ import io.kvorum.node.core.kv.Committed;
 import io.kvorum.node.core.kv.Identity;
 import io.kvorum.node.core.kv.Kv;
 import io.kvorum.node.core.kv.MemoryStore;
-import io.kvorum.node.server.config.SignMethod;
-import io.kvorum.node.server.config.TokenSpec;
+import io.kvorum.node.runtime.config.SignMethod;
+import io.kvorum.node.runtime.config.TokenSpec;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,7 +69,7 @@ final class JwtTokensTest {
     byte[] signature = keys.sign(content.getBytes(StandardCharsets.US_ASCII));
     String token =
         content + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
-    return tokens.resolve(token, accounts()) instanceof Tokens.Resolution.Good;
+    return tokens.resolve(token, accounts()) instanceof TokenProvider.Resolution.Good;
   }
 
   private static String encoded(String json) {

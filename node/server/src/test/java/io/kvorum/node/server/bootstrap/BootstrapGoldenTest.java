@@ -1,12 +1,12 @@
 package io.kvorum.node.server.bootstrap;
 
-import io.kvorum.node.server.MemberConfig.Founding;
-import io.kvorum.node.server.MemberConfig.NamedMember;
-import io.kvorum.node.server.config.NodeConfig;
-import io.kvorum.node.server.config.NodeConfigReader;
-import io.kvorum.node.server.config.StartFailure;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.NodeConfigReader;
+import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.server.config.MemberConfig.Founding;
+import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import io.kvorum.node.server.peer.ClusterProbe.Answer;
-import io.kvorum.node.server.peer.ClusterView;
+import io.kvorum.node.server.peer.DescribedCluster;
 import io.kvorum.testkit.Golden;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -100,7 +100,7 @@ final class BootstrapGoldenTest {
                       directory,
                       new Peers(),
                       new UrlComparison(Scene::resolve, Duration.ZERO),
-                      new Inquiry.Patience(Duration.ZERO, Duration.ZERO),
+                      new ClusterInquiry.Patience(Duration.ZERO, Duration.ZERO),
                       (_, self) -> "found=http://10.9.9.9:2380," + self.value())
                   .decide());
         }
@@ -180,7 +180,7 @@ final class BootstrapGoldenTest {
       long clusterId = Long.parseUnsignedLong(args.getLast(), 16);
       return new Answer.Known(
           URI.create("http://127.0.0.1:1"),
-          new ClusterView(clusterId, members, List.of(), removed, "3.6"));
+          new DescribedCluster(clusterId, members, List.of(), removed, "3.6"));
     }
 
     private String record(java.util.function.Consumer<DataDirectory> step) {

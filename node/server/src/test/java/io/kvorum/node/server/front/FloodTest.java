@@ -51,7 +51,7 @@ final class FloodTest {
   void othersAreServed(Flood flood) throws Exception {
     var over = new AtomicBoolean();
     var sent = new AtomicInteger();
-    var front = new TrialFront("http");
+    var front = new FrontFixture("http");
     Thread flooding =
         Thread.ofVirtual()
             .start(() -> {
@@ -79,8 +79,8 @@ final class FloodTest {
   }
 
   /// Sends until one side hangs up.
-  private static void pour(TrialFront front, Flood flood, AtomicInteger sent) {
-    try (var socket = new Socket(front.address, TrialFront.PORT)) {
+  private static void pour(FrontFixture front, Flood flood, AtomicInteger sent) {
+    try (var socket = new Socket(front.address, FrontFixture.PORT)) {
       OutputStream out = socket.getOutputStream();
       out.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
       out.write(frame(SETTINGS, 0, 0, new byte[0]));

@@ -17,7 +17,7 @@ final class HttpFlagsTest {
   @Test
   void urlsForHttpAlone_takeHttpFromTheClientPort() {
     try (var front =
-        new TrialFront("http", "--listen-client-http-urls=http://@address:" + HTTP_PORT)) {
+        new FrontFixture("http", "--listen-client-http-urls=http://@address:" + HTTP_PORT)) {
       String apart = "http://" + front.address + ":" + HTTP_PORT;
       assertThat(curl(apart + "/health")).endsWith("200");
       assertThat(curl(apart + "/v3/kv/range", "-d", "{\"key\":\"YQ==\"}")).endsWith("200");
@@ -29,7 +29,7 @@ final class HttpFlagsTest {
 
   @Test
   void gateway_canBeSwitchedOff() {
-    try (var front = new TrialFront("http", "--enable-grpc-gateway=false")) {
+    try (var front = new FrontFixture("http", "--enable-grpc-gateway=false")) {
       assertThat(curl(front.url("http") + "/v3/kv/range", "-d", "{}"))
           .isEqualTo("404 page not found\n404");
       assertThat(curl(front.url("http") + "/health")).endsWith("200");
@@ -38,8 +38,8 @@ final class HttpFlagsTest {
 
   @Test
   void metricsPort_hasNoCalls() {
-    try (var front = new TrialFront("http")) {
-      String metrics = "http://" + front.address + ":" + TrialFront.METRICS_PORT;
+    try (var front = new FrontFixture("http")) {
+      String metrics = "http://" + front.address + ":" + FrontFixture.METRICS_PORT;
       assertThat(curl(metrics + "/v3/kv/range", "-d", "{}")).endsWith("404");
       assertThat(curl(metrics + "/debug/vars")).endsWith("404");
     }
@@ -47,7 +47,7 @@ final class HttpFlagsTest {
 
   @Test
   void origins_areThoseThatAreAllowed() {
-    try (var front = new TrialFront("http", "--cors=http://a.example,http://b.example")) {
+    try (var front = new FrontFixture("http", "--cors=http://a.example,http://b.example")) {
       String url = front.url("http") + "/v3/kv/range";
       assertThat(curl(url, "-i", "-X", "OPTIONS", "-H", "Origin: http://b.example"))
           .contains("access-control-allow-origin: http://b.example\r\n")
@@ -60,7 +60,7 @@ final class HttpFlagsTest {
 
   @Test
   void hosts_areThoseThatAreAllowed() {
-    try (var front = new TrialFront("http", "--host-whitelist=store.example")) {
+    try (var front = new FrontFixture("http", "--host-whitelist=store.example")) {
       String url = front.url("http") + "/v3/kv/range";
       assertThat(curl(url, "-d", "{}", "-H", "Host: store.example:2379")).endsWith("200");
       assertThat(curl(url, "-d", "{}", "-H", "Host: evil.example")).endsWith("421");

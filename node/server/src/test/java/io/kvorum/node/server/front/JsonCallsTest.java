@@ -3,6 +3,7 @@ package io.kvorum.node.server.front;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.runtime.port.ClientTimeouts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -29,11 +30,11 @@ final class JsonCallsTest {
 
   private static final String WATCH = "POST /v3/watch HTTP/1.1\r\nHost: a\r\nConnection: close\r\n";
 
-  private static TrialFront front;
+  private static FrontFixture front;
 
   @BeforeAll
   static void open() {
-    front = new TrialFront("http");
+    front = new FrontFixture("http");
   }
 
   @AfterAll
@@ -135,10 +136,10 @@ final class JsonCallsTest {
   @Test
   void halfABody_isNotWaitedForLong() throws IOException {
     var impatient =
-        new TrialFront("http") {
+        new FrontFixture("http") {
           @Override
-          Patience patience() {
-            return new Patience(10_000, 2_000, 2_000, 60_000, 2_000);
+          ClientTimeouts patience() {
+            return new ClientTimeouts(10_000, 2_000, 2_000, 60_000, 2_000);
           }
         };
     var stalled = new ArrayList<Socket>();
@@ -184,7 +185,7 @@ final class JsonCallsTest {
 
   @Test
   void openStreams_endWhenTheFrontCloses() throws Exception {
-    var closing = new TrialFront("http");
+    var closing = new FrontFixture("http");
     try (closing;
         Socket socket = connect(closing)) {
       String body = "{\"create_request\":{}}";
@@ -266,9 +267,9 @@ final class JsonCallsTest {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  private static Socket connect(TrialFront to) throws IOException {
+  private static Socket connect(FrontFixture to) throws IOException {
     var socket = new Socket();
-    socket.connect(new InetSocketAddress(to.address, TrialFront.PORT), READ_MILLIS);
+    socket.connect(new InetSocketAddress(to.address, FrontFixture.PORT), READ_MILLIS);
     socket.setSoTimeout(READ_MILLIS);
     socket.setTcpNoDelay(true);
     return socket;

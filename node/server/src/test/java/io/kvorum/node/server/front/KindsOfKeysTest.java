@@ -33,7 +33,7 @@ final class KindsOfKeysTest {
     String key = certificates.file("both.key");
     String authority = certificates.file("ca.crt");
     try (var front =
-        new TrialFront(
+        new FrontFixture(
             "https",
             "--cert-file=" + certificate,
             "--key-file=" + key,

@@ -3,7 +3,7 @@ package io.kvorum.node.server.front;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.node.server.config.StartFailure;
+import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.Program;
@@ -31,9 +31,9 @@ final class ListenersTest {
   @Test
   void plaintextAndTls_shareAPort_andUrlsGivenTwiceCountOnce() throws Exception {
     var certificates = new Certificates(folder);
-    String port = "@address:" + TrialFront.PORT;
+    String port = "@address:" + FrontFixture.PORT;
     try (var front =
-        new TrialFront(
+        new FrontFixture(
             "http",
             "--listen-client-urls=http://" + port + ",https://" + port + ",http://" + port,
             "--listen-metrics-urls=http://@address:2381,http://@address:2381",
@@ -63,23 +63,23 @@ final class ListenersTest {
     Path metrics = folder.resolve("metrics.sock");
     leaveSocket(clients);
     try (var front =
-        new TrialFront(
+        new FrontFixture(
             "http",
-            "--listen-client-urls=unix://" + clients + ",http://@address:" + TrialFront.PORT,
+            "--listen-client-urls=unix://" + clients + ",http://@address:" + FrontFixture.PORT,
             "--listen-metrics-urls=unix://" + metrics)) {
       assertThat(etcdctl("--endpoints=unix://" + clients)).isEqualTo("OK\n");
       assertThat(curl("http://any", "--unix-socket", clients.toString())).endsWith("200");
       assertThat(curl("http://any", "--unix-socket", metrics.toString())).endsWith("200");
       assertThat(curl(front.url("http"))).endsWith("200");
       assertThatThrownBy(
-              () -> new TrialFront("http", "--listen-client-urls=unix://" + clients).close())
+              () -> new FrontFixture("http", "--listen-client-urls=unix://" + clients).close())
           .isInstanceOf(StartFailure.class)
           .hasMessageContaining("cannot listen on unix://" + clients + ": Address already in use");
       assertThat(etcdctl("--endpoints=unix://" + clients)).isEqualTo("OK\n");
     }
     assertThat(clients).doesNotExist();
     Files.writeString(clients, "a file of somebody");
-    assertThatThrownBy(() -> new TrialFront("http", "--listen-client-urls=unix://" + clients))
+    assertThatThrownBy(() -> new FrontFixture("http", "--listen-client-urls=unix://" + clients))
         .isInstanceOf(StartFailure.class)
         .hasMessageContaining("is no socket");
     assertThat(clients).hasContent("a file of somebody");
@@ -95,7 +95,7 @@ final class ListenersTest {
 
   @Test
   void everyPortThatIsTaken_isToldBeforeAnythingElse() throws IOException {
-    String address = Loopback.next(TrialFront.PORT);
+    String address = Loopback.next(FrontFixture.PORT);
     try (var taken = new ServerSocket(0, 1, InetAddress.ofLiteral(address))) {
       String url = "http://" + address + ":" + taken.getLocalPort();
       for (String flag :
@@ -104,7 +104,7 @@ final class ListenersTest {
               "--listen-client-http-urls",
               "--listen-metrics-urls",
               "--listen-peer-urls")) {
-        assertThatThrownBy(() -> new TrialFront("http", flag + "=" + url))
+        assertThatThrownBy(() -> new FrontFixture("http", flag + "=" + url))
             .as(flag)
             .isInstanceOf(StartFailure.class)
             .hasMessageContaining("cannot listen on " + url)

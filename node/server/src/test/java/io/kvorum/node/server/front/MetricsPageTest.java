@@ -2,7 +2,7 @@ package io.kvorum.node.server.front;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.server.MemberStatus.AlarmRaised;
+import io.kvorum.node.server.status.LocalStatus.AlarmRaised;
 import io.kvorum.testkit.EtcdServer;
 import io.kvorum.testkit.Http;
 import io.kvorum.testkit.Program;
@@ -101,7 +101,7 @@ final class MetricsPageTest {
   @Test
   void everyMetricOfEtcd_isHereOrHasAReason() throws IOException {
     Map<String, Row> rows = rows();
-    try (var front = new TrialFront("http", "--metrics=extensive")) {
+    try (var front = new FrontFixture("http", "--metrics=extensive")) {
       String url = front.url("http") + "/metrics";
       front.member.alarms = List.of(new AlarmRaised(1, AlarmRaised.Kind.NOSPACE, false));
       Http.get(front.url("http") + "/health");
@@ -148,7 +148,7 @@ final class MetricsPageTest {
 
   @Test
   void values() throws IOException {
-    try (var front = new TrialFront("http", "--feature-gates=InitialCorruptCheck=true")) {
+    try (var front = new FrontFixture("http", "--feature-gates=InitialCorruptCheck=true")) {
       for (String command : List.of("put a b", "get a")) {
         var words =
             new java.util.ArrayList<>(List.of("etcdctl", "--endpoints=" + front.url("http")));
@@ -159,7 +159,7 @@ final class MetricsPageTest {
       Http.get(front.url("http") + "/livez");
       String method = "{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";
       assertThat(
-              Http.get("http://" + front.address + ":" + TrialFront.METRICS_PORT + "/metrics")
+              Http.get("http://" + front.address + ":" + FrontFixture.METRICS_PORT + "/metrics")
                   .body())
           .contains(
               "grpc_server_started_total" + method + " 1\n",
@@ -191,7 +191,7 @@ final class MetricsPageTest {
 
   @Test
   void volume_isTheFileSystemOfTheData() throws IOException {
-    try (var front = new TrialFront("http", "--data-dir=" + folder)) {
+    try (var front = new FrontFixture("http", "--data-dir=" + folder)) {
       String page = Http.get(front.url("http") + "/metrics").body();
       double size = value(page, "kvorum_volume_size_bytes");
 
@@ -230,7 +230,7 @@ final class MetricsPageTest {
 
   @Test
   void everyScraper_getsTheTextFormat_withNumbersAsEtcdWritesThem() throws Exception {
-    try (var front = new TrialFront("http", "--metrics=extensive");
+    try (var front = new FrontFixture("http", "--metrics=extensive");
         HttpClient client = HttpClient.newHttpClient()) {
       URI page = URI.create(front.url("http") + "/metrics");
       for (String accept : SCRAPERS) {

@@ -1,7 +1,7 @@
 package io.kvorum.node.server.front;
 
-import io.kvorum.node.server.MemberStatus.AlarmRaised;
-import io.kvorum.node.server.MemberStatus.Probe;
+import io.kvorum.node.server.status.LocalStatus.AlarmRaised;
+import io.kvorum.node.server.status.LocalStatus.Probe;
 import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.Program;
 import java.nio.file.Path;
@@ -21,11 +21,11 @@ import org.junit.jupiter.api.TestFactory;
 /// - `curl <arguments> <path>` asks the client port, `metrics-port <path>` the metrics port.
 final class PagesGoldenTest {
 
-  private static TrialFront front;
+  private static FrontFixture front;
 
   @BeforeAll
   static void open() {
-    front = new TrialFront("http");
+    front = new FrontFixture("http");
   }
 
   @AfterAll
@@ -46,8 +46,8 @@ final class PagesGoldenTest {
         set(args);
         yield "ok";
       }
-      case "curl" -> curl(args, TrialFront.PORT);
-      case "metrics-port" -> curl(args, TrialFront.METRICS_PORT);
+      case "curl" -> curl(args, FrontFixture.PORT);
+      case "metrics-port" -> curl(args, FrontFixture.METRICS_PORT);
       case String other -> throw new IllegalArgumentException(other);
     };
   }

@@ -53,7 +53,7 @@ final class PeoplesCertificatesTest {
     String behind = BEHIND.get(random.nextInt(BEHIND.size()));
     String key = random.nextBoolean() ? "rsa.key" : "ec.key";
     try (var front =
-        new TrialFront(
+        new FrontFixture(
             "https",
             "--cert-file=" + certificates.file("shown.crt"),
             "--key-file=" + certificates.file(key)) {

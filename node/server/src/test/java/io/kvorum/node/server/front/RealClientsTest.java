@@ -8,6 +8,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.runtime.port.ClientTimeouts;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Program;
@@ -43,7 +44,7 @@ final class RealClientsTest {
 
   @Test
   void plaintext() {
-    try (var front = new TrialFront("http")) {
+    try (var front = new FrontFixture("http")) {
       assertThat(grpcPutAndGet(front, null)).isEqualTo("plaintext");
       assertThat(etcdctl(front, "http", "put", "a", "b")).isEqualTo("OK\n");
       assertThat(etcdctl(front, "http", "get", "a")).isEqualTo("a\nb\n");
@@ -63,7 +64,7 @@ final class RealClientsTest {
   void tls() throws Exception {
     var certificates = new Certificates(folder);
     try (var front =
-        new TrialFront(
+        new FrontFixture(
             "https",
             "--cert-file=" + certificates.file("server.crt"),
             "--key-file=" + certificates.file("server.key")) {
@@ -99,7 +100,7 @@ final class RealClientsTest {
     certificates.issue("mallory", "other", "DNS:alice.example", "30");
     certificates.revoke("carol");
     try (var front =
-        new TrialFront(
+        new FrontFixture(
             "https",
             "--cert-file=" + certificates.file("server.crt"),
             "--key-file=" + certificates.file("server.key"),
@@ -132,9 +133,9 @@ final class RealClientsTest {
     certificates.issue("carol", "DNS:carol.example");
     certificates.revoke("carol");
     try (var front =
-        new TrialFront(
+        new FrontFixture(
             "https",
-            "--listen-client-http-urls=https://@address:" + TrialFront.HTTP_PORT,
+            "--listen-client-http-urls=https://@address:" + FrontFixture.HTTP_PORT,
             "--cert-file=" + certificates.file("server.crt"),
             "--key-file=" + certificates.file("server.key"),
             "--client-cert-auth",
@@ -145,7 +146,7 @@ final class RealClientsTest {
             certificates.issue("server", "IP:" + address);
           }
         }) {
-      String url = "https://" + front.address + ":" + TrialFront.HTTP_PORT + "/health";
+      String url = "https://" + front.address + ":" + FrontFixture.HTTP_PORT + "/health";
       assertThat(exitCode(url, curlCredentials(certificates, "alice"))).isZero();
       assertThat(exitCode(url, curlCredentials(certificates, "carol"))).isNotZero();
       assertThat(exitCode(url, "--cacert", certificates.file("ca.crt"))).isNotZero();
@@ -180,14 +181,14 @@ final class RealClientsTest {
 
   /// What openssl prints of a TLS connection and the answer on it.
   private static String talk(
-      TrialFront front, Certificates certificates, String version, String... more) {
+      FrontFixture front, Certificates certificates, String version, String... more) {
     return Program.command(
             "openssl",
             "s_client",
             version,
             "-ign_eof",
             "-connect",
-            front.address + ":" + TrialFront.PORT,
+            front.address + ":" + FrontFixture.PORT,
             "-CAfile",
             certificates.file("ca.crt"),
             "-cert",
@@ -215,17 +216,17 @@ final class RealClientsTest {
     certificates.issue("server", "DNS:localhost");
     for (String scheme : List.of("http", "https")) {
       try (var front =
-              new TrialFront(
+              new FrontFixture(
                   scheme,
                   "--cert-file=" + certificates.file("server.crt"),
                   "--key-file=" + certificates.file("server.key")) {
                 @Override
-                Patience patience() {
-                  return new Patience(300, 15_000, 60_000, 120_000, 2_000);
+                ClientTimeouts patience() {
+                  return new ClientTimeouts(300, 15_000, 60_000, 120_000, 2_000);
                 }
               };
           var socket = new Socket()) {
-        socket.connect(new InetSocketAddress(front.address, TrialFront.PORT));
+        socket.connect(new InetSocketAddress(front.address, FrontFixture.PORT));
         socket.setSoTimeout((int) BOUND.toMillis());
         assertThat(socket.getInputStream().read()).as(scheme).isEqualTo(-1);
       }
@@ -234,7 +235,7 @@ final class RealClientsTest {
 
   @Test
   void json_overEveryProtocol() throws Exception {
-    try (var front = new TrialFront("http")) {
+    try (var front = new FrontFixture("http")) {
       for (String version : List.of("--http1.0", "--http1.1", "--http2-prior-knowledge")) {
         assertThat(json(front, "http", version)).as(version).isEqualTo(PUT_DONE);
       }
@@ -247,7 +248,7 @@ final class RealClientsTest {
 
   @Test
   void longJson_overHttp2() throws Exception {
-    try (var front = new TrialFront("http")) {
+    try (var front = new FrontFixture("http")) {
       String value = Base64.getEncoder().encodeToString(new byte[1_500_000]);
       Path body = folder.resolve("body.json");
       Files.writeString(body, "{\"key\":\"YQ==\",\"value\":\"" + value + "\"}");
@@ -265,7 +266,7 @@ final class RealClientsTest {
   void ownCertificate() throws Exception {
     Path fixtures = folder.resolve("data/fixtures/client");
     String first;
-    try (var front = new TrialFront("https", "--auto-tls", "--data-dir=" + folder + "/data")) {
+    try (var front = new FrontFixture("https", "--auto-tls", "--data-dir=" + folder + "/data")) {
       assertThat(curl(front, "https", "-k")).startsWith("200 2 ");
       assertThat(curl(front, "https", "--cacert", fixtures + "/cert.pem")).startsWith("200 2 ");
       assertThat(curlFailure(front, "https")).contains("certificate");
@@ -289,7 +290,7 @@ final class RealClientsTest {
     assertThat(shown.output())
         .contains("Issuer: O = kvorum", "ecdsa-with-SHA256", "IP Address:127.")
         .contains("TLS Web Server Authentication, TLS Web Client Authentication");
-    try (var front = new TrialFront("https", "--auto-tls", "--data-dir=" + folder + "/data")) {
+    try (var front = new FrontFixture("https", "--auto-tls", "--data-dir=" + folder + "/data")) {
       assertThat(curl(front, "https", "-k")).startsWith("200 2 ");
       assertThat(Files.readString(fixtures.resolve("cert.pem"))).isEqualTo(first);
     }
@@ -324,7 +325,7 @@ final class RealClientsTest {
     var certificates = new Certificates(folder);
     try (var front = secure(certificates)) {
       ManagedChannel channel =
-          NettyChannelBuilder.forAddress(front.address, TrialFront.PORT)
+          NettyChannelBuilder.forAddress(front.address, FrontFixture.PORT)
               .sslContext(clientTls(certificates, ""))
               .build();
       try {
@@ -346,8 +347,8 @@ final class RealClientsTest {
     }
   }
 
-  private static TrialFront secure(Certificates certificates, String... flags) {
-    return new TrialFront(
+  private static FrontFixture secure(Certificates certificates, String... flags) {
+    return new FrontFixture(
         "https",
         with(
             flags,
@@ -361,12 +362,12 @@ final class RealClientsTest {
   }
 
   /// What a put by JSON answers.
-  private static String json(TrialFront front, String scheme, String... arguments) {
+  private static String json(FrontFixture front, String scheme, String... arguments) {
     return post(front, scheme, "put", "{\"key\":\"YQ==\",\"value\":\"Yg==\"}", arguments);
   }
 
   private static String post(
-      TrialFront front, String scheme, String path, String body, String... arguments) {
+      FrontFixture front, String scheme, String path, String body, String... arguments) {
     var command = new ArrayList<>(List.of("curl", "-sS", "--max-time", "100", "-d", body));
     command.addAll(List.of(arguments));
     command.add(front.url(scheme) + "/v3/kv/" + path);
@@ -375,8 +376,8 @@ final class RealClientsTest {
     return result.output();
   }
 
-  private static String grpcPutAndGet(TrialFront front, @Nullable SslContext tls) {
-    NettyChannelBuilder builder = NettyChannelBuilder.forAddress(front.address, TrialFront.PORT);
+  private static String grpcPutAndGet(FrontFixture front, @Nullable SslContext tls) {
+    NettyChannelBuilder builder = NettyChannelBuilder.forAddress(front.address, FrontFixture.PORT);
     ManagedChannel channel =
         (tls == null ? builder.usePlaintext() : builder.sslContext(tls)).build();
     try {
@@ -437,7 +438,7 @@ final class RealClientsTest {
     return all.toArray(String[]::new);
   }
 
-  private static String etcdctl(TrialFront front, String scheme, String... arguments) {
+  private static String etcdctl(FrontFixture front, String scheme, String... arguments) {
     var command = new ArrayList<>(List.of("etcdctl", "--endpoints=" + front.url(scheme)));
     command.addAll(List.of(arguments));
     Program.Result result =
@@ -446,19 +447,19 @@ final class RealClientsTest {
   }
 
   /// Status, HTTP version and body of `/health`.
-  private static String curl(TrialFront front, String scheme, String... arguments) {
+  private static String curl(FrontFixture front, String scheme, String... arguments) {
     Program.Result result = runCurl(front, scheme, arguments);
     assertThat(result.exitCode()).as(result.errors()).isZero();
     return result.output();
   }
 
-  private static String curlFailure(TrialFront front, String scheme, String... arguments) {
+  private static String curlFailure(FrontFixture front, String scheme, String... arguments) {
     Program.Result result = runCurl(front, scheme, arguments);
     assertThat(result.exitCode()).as(result.output()).isNotZero();
     return result.errors();
   }
 
-  private static Program.Result runCurl(TrialFront front, String scheme, String... arguments) {
+  private static Program.Result runCurl(FrontFixture front, String scheme, String... arguments) {
     var command =
         new ArrayList<>(
             List.of(

@@ -17,11 +17,11 @@ final class RoughClientsTest {
 
   private static final int READ_MILLIS = 120_000;
 
-  private static TrialFront front;
+  private static FrontFixture front;
 
   @BeforeAll
   static void open() {
-    front = new TrialFront("http");
+    front = new FrontFixture("http");
   }
 
   @AfterAll
@@ -141,7 +141,7 @@ final class RoughClientsTest {
 
   private static Socket connect() throws IOException {
     var socket = new Socket();
-    socket.connect(new InetSocketAddress(front.address, TrialFront.PORT), READ_MILLIS);
+    socket.connect(new InetSocketAddress(front.address, FrontFixture.PORT), READ_MILLIS);
     socket.setSoTimeout(READ_MILLIS);
     socket.setTcpNoDelay(true);
     return socket;

@@ -19,11 +19,11 @@ final class WebSocketTest {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
-  private static TrialFront front;
+  private static FrontFixture front;
 
   @BeforeAll
   static void open() {
-    front = new TrialFront("http", "--cors=http://a.example");
+    front = new FrontFixture("http", "--cors=http://a.example");
   }
 
   @AfterAll

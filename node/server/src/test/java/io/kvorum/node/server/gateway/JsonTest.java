@@ -65,7 +65,7 @@ final class JsonTest {
           }
           try {
             var _ = MessageReader.read(json, message.getDefaultInstanceForType());
-          } catch (MalformedException refused) {
+          } catch (MalformedBodyException refused) {
             assertThat(refused).hasMessageStartingWith("invalid JSON at byte ");
           }
         });
@@ -168,7 +168,7 @@ final class JsonTest {
               .toString()
               .strip()
               .replace('\n', ' ');
-    } catch (MalformedException refused) {
+    } catch (MalformedBodyException refused) {
       actual = refused.getMessage();
     }
     assertThat(actual).contains(expected);

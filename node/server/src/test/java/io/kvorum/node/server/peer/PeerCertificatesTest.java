@@ -14,10 +14,10 @@ import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.proto.peer.ClusterDescription;
 import io.kvorum.node.proto.peer.DescribeRequest;
 import io.kvorum.node.proto.peer.PeerGrpc;
-import io.kvorum.node.server.PeerTls;
-import io.kvorum.node.server.config.NodeConfigReader;
-import io.kvorum.node.server.tls.AcceptingTls;
-import io.kvorum.node.server.tls.TlsPlanes;
+import io.kvorum.node.runtime.config.NodeConfigReader;
+import io.kvorum.node.runtime.tls.NodeTls;
+import io.kvorum.node.runtime.tls.PeerTls;
+import io.kvorum.node.runtime.tls.ServerTls;
 import io.kvorum.testkit.Certificates;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -88,7 +88,7 @@ final class PeerCertificatesTest {
 
   /// The context stays one and the same, as it does for a moment behind a revocation. That the port
   /// takes plaintext, too, excuses no certificate.
-  private static Server server(AcceptingTls tls) throws Exception {
+  private static Server server(ServerTls tls) throws Exception {
     var service =
         new PeerGrpc.PeerImplBase() {
           @Override
@@ -102,7 +102,7 @@ final class PeerCertificatesTest {
         .addTransportFilter(new PeerCertificates(tls, true))
         .addService(
             ServerInterceptors.intercept(
-                service, new PeerGate(1, new MemberId(1), _ -> false, _ -> true)))
+                service, new PeerInterceptor(1, new MemberId(1), _ -> false, _ -> true)))
         .build()
         .start();
   }
@@ -120,7 +120,7 @@ final class PeerCertificatesTest {
                     Map.of(),
                     () -> ""))
             .config();
-    return TlsPlanes.load(config).peers().orElseThrow();
+    return NodeTls.load(config).peers().orElseThrow();
   }
 
   private static SslContext client(Certificates certificates, String version) throws Exception {

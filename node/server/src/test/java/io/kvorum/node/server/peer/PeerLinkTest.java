@@ -9,7 +9,7 @@ import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.proto.peer.Parcel;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.proto.peer.Welcome;
-import io.kvorum.node.server.MemberConfig;
+import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Loopback;
 import java.net.InetAddress;

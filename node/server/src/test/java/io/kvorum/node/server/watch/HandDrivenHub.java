@@ -14,8 +14,8 @@ import io.kvorum.node.core.kv.MemoryStore;
 import io.kvorum.node.core.kv.View;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.server.api.Caller;
-import io.kvorum.node.server.api.Counters;
+import io.kvorum.node.server.api.ClientIdentity;
+import io.kvorum.node.server.status.MemberCounters;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -55,7 +55,7 @@ final class HandDrivenHub implements WatchSource {
         new WatchHub(
             this,
             readsToDo::add,
-            new Counters(),
+            new MemberCounters(),
             new WatchHub.Settings(
                 PROGRESS_NANOS, FRAGMENT_BYTES, wholeRevisionBytes, 64 << 20, () -> false),
             failure -> {
@@ -165,11 +165,11 @@ final class HandDrivenHub implements WatchSource {
     void watch(String key, String end, long startRevision, boolean fragment) {
       var range = KeyRange.of(Bytes.utf8(key), Bytes.utf8(end));
       var wish = new Watcher.Wish(range, false, false, false, true, fragment);
-      hub.create(new WatchHub.Create(stream, wish, Caller.Known.NOBODY, 0, startRevision));
+      hub.create(new WatchHub.Create(stream, wish, ClientIdentity.Known.NOBODY, 0, startRevision));
     }
 
     /// Watches all keys from now on.
-    void watchAs(Caller owner) {
+    void watchAs(ClientIdentity owner) {
       var all = KeyRange.of(Bytes.utf8("\0"), Bytes.utf8("\0"));
       var wish = new Watcher.Wish(all, false, false, false, false, false);
       hub.create(new WatchHub.Create(stream, wish, owner, 0, 0));

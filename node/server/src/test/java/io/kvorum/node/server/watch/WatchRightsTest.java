@@ -9,7 +9,7 @@ import io.kvorum.node.core.kv.Identity;
 import io.kvorum.node.core.kv.Kv;
 import io.kvorum.node.core.kv.Permission;
 import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.server.api.Caller;
+import io.kvorum.node.server.api.ClientIdentity;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -47,7 +47,7 @@ final class WatchRightsTest {
   /// The reason for the end of alice's watch; empty while it goes on.
   private String endAfter(Command... commands) {
     addUsers();
-    client.watchAs(new Caller.Known(new Identity("alice", hub.accounts().revision())));
+    client.watchAs(new ClientIdentity.Known(new Identity("alice", hub.accounts().revision())));
     hub.settle();
     apply(commands);
     apply(Command.Put.of(Bytes.utf8("k"), Bytes.utf8("v")));
@@ -94,7 +94,7 @@ final class WatchRightsTest {
 
   @Test
   void nobodysWatch_endsWhenAuthIsEnabled() {
-    client.watchAs(Caller.Known.NOBODY);
+    client.watchAs(ClientIdentity.Known.NOBODY);
     hub.settle();
     addUsers();
     hub.settle();
@@ -107,7 +107,7 @@ final class WatchRightsTest {
   @Test
   void changeOnTheWay_counts() {
     addUsers();
-    var alice = new Caller.Known(new Identity("alice", hub.accounts().revision()));
+    var alice = new ClientIdentity.Known(new Identity("alice", hub.accounts().revision()));
     hub.apply(new Command.OnBehalf(Identity.CLUSTER, new AuthCommand.UserDelete("alice")));
     client.watchAs(alice);
     hub.settle();

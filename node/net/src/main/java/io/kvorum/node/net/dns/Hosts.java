@@ -1,0 +1,94 @@
+package io.kvorum.node.net.dns;
+
+import io.grpc.NameResolver;
+import io.grpc.NameResolverProvider;
+import io.grpc.NameResolverRegistry;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.UnknownHostException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Ways to hosts whatever they are called. gRPC and the JDK's HTTP client take a name with an
+/// underscore for none, but Docker Compose gives such, and they resolve like others.
+public final class Hosts extends NameResolverProvider {
+
+  private static final String SCHEME = "kvorum-host";
+
+  /// Below the resolver of DNS, which stays the one for targets without a scheme.
+  private static final int PRIORITY = 0;
+
+  static {
+    NameResolverRegistry.getDefaultRegistry().register(new Hosts());
+  }
+
+  private Hosts() {}
+
+  /// What a gRPC channel to this host and port is built for.
+  public static String target(String host, int port) {
+    try {
+      return new URI(SCHEME, null, "/" + port + "/" + host, null).toString();
+    } catch (URISyntaxException e) {
+      throw new IllegalArgumentException("no host: " + host, e);
+    }
+  }
+
+  /// The URL as the JDK's HTTP client takes it: with the address of the host, where its name is one
+  /// that it refuses. Blocks while the name is looked up.
+  ///
+  /// @throws ConnectException when there is no such host, as that client does
+  public static URI dialable(URI url) throws ConnectException {
+    if (url.getHost() != null || url.getRawAuthority() == null) {
+      return url;
+    }
+    String host;
+    try {
+      host = InetAddress.getByName(place(url).getHostString()).getHostAddress();
+    } catch (UnknownHostException e) {
+      throw new ConnectException(e.getMessage());
+    }
+    return URI.create(
+        url.toString()
+            .replaceFirst("//[^:/?#]*", "//" + (host.indexOf(':') < 0 ? host : "[" + host + "]")));
+  }
+
+  /// Where an `http` or `https` URL leads, unresolved.
+  public static InetSocketAddress place(URI url) {
+    int usual = "https".equals(url.getScheme()) ? 443 : 80;
+    if (url.getHost() != null) {
+      return InetSocketAddress.createUnresolved(
+          url.getHost(), url.getPort() < 0 ? usual : url.getPort());
+    }
+    String[] hostAndPort = url.getRawAuthority().split(":", 2);
+    return InetSocketAddress.createUnresolved(
+        hostAndPort[0], hostAndPort.length == 1 ? usual : Integer.parseInt(hostAndPort[1]));
+  }
+
+  @Override
+  public @Nullable NameResolver newNameResolver(URI target, NameResolver.Args args) {
+    if (!SCHEME.equals(target.getScheme())) {
+      return null;
+    }
+    String[] place = target.getPath().split("/", 3);
+    var host = InetSocketAddress.createUnresolved(place[2], Integer.parseInt(place[1]));
+    return new HostNameResolver(args.getSynchronizationContext(), () -> List.of(host));
+  }
+
+  @Override
+  protected boolean isAvailable() {
+    return true;
+  }
+
+  @Override
+  protected int priority() {
+    return PRIORITY;
+  }
+
+  @Override
+  public String getDefaultScheme() {
+    return SCHEME;
+  }
+}

@@ -1,0 +1,248 @@
+package io.kvorum.node.net.tls;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.security.AlgorithmParameters;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509CertSelector;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAPublicKey;
+import java.security.spec.PSSParameterSpec;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Looks for a path from a certificate up to one that is trusted, by what was shown with it.
+///
+/// Every certificate of the path must be valid now and allow what the first one is shown for, the
+/// trusted one included. Those above must be allowed to sign what is below. A trusted certificate
+/// needs nobody above it, and proves itself.
+///
+/// Several paths are possible where authorities have one name or signed each other; one that is
+/// sound is enough.
+final class CertPathSearch {
+
+  /// Far more than honest chains need, and little work for who sends others.
+  private static final int MAX_SIGNATURE_CHECKS = 100;
+
+  private static final int MIN_RSA_BITS = 1_024;
+
+  /// Bit 5 of the key usage.
+  private static final int SIGNS_CERTIFICATES = 5;
+
+  private static final String ANY_PURPOSE = "2.5.29.37.0";
+  private static final String NAME_CONSTRAINTS = "2.5.29.30";
+  private static final int DIRECTORY_NAME = 4;
+
+  private static final int HOST_NAME = 2;
+
+  /// Mailboxes, URIs and addresses.
+  private static final Set<Object> CONSTRAINED_NAMES = Set.of(1, 6, 7);
+
+  private static final int ASCII_TEXT = 0x16;
+  private static final int LENGTH_OF_ONE_BYTE = 0x81;
+
+  private static final Set<String> PROVING_HASHES = Set.of("SHA-256", "SHA-384", "SHA-512");
+  private static final Set<String> PROOFS =
+      Set.of(
+          "SHA256withRSA",
+          "SHA384withRSA",
+          "SHA512withRSA",
+          "SHA256withECDSA",
+          "SHA384withECDSA",
+          "SHA512withECDSA",
+          "Ed25519");
+
+  private final Set<X509Certificate> trusted;
+  private final List<X509Certificate> shown;
+  private final KeyPurpose purpose;
+  private final Instant now = Instant.now();
+  private int signatureChecks;
+
+  /// @param shown the certificate, and what may lie between it and a trusted one
+  CertPathSearch(Set<X509Certificate> trusted, List<X509Certificate> shown, KeyPurpose purpose) {
+    this.trusted = trusted;
+    this.shown = shown;
+    this.purpose = purpose;
+  }
+
+  /// @throws CertificateException says which certificate is to blame, and why
+  void require() throws CertificateException {
+    String refusal = refusal(List.of(shown.getFirst()));
+    if (refusal != null) {
+      throw new CertificateException(refusal);
+    }
+  }
+
+  /// Why the path does not lead to a trusted certificate, whoever is put above it; null when it
+  /// does.
+  private @Nullable String refusal(List<X509Certificate> path) {
+    X509Certificate last = path.getLast();
+    String flaw = flaw(last);
+    if (flaw == null && path.size() > 1) {
+      flaw = flawAsAuthority(last, path.subList(0, path.size() - 1));
+    }
+    if (flaw == null && trusted.contains(last)) {
+      return null;
+    }
+    if (flaw == null && !isProof(last)) {
+      flaw = "is signed with " + last.getSigAlgName() + ", which is no proof";
+    }
+    return flaw == null ? refusalAbove(path) : last.getSubjectX500Principal() + " " + flaw;
+  }
+
+  private @Nullable String refusalAbove(List<X509Certificate> path) {
+    X509Certificate last = path.getLast();
+    String first = null;
+    for (Collection<X509Certificate> issuers : List.of(trusted, shown)) {
+      for (X509Certificate issuer : issuers) {
+        if (!path.contains(issuer) && hasSigned(issuer, last)) {
+          var longer = new ArrayList<>(path);
+          longer.add(issuer);
+          String refusal = refusal(longer);
+          if (refusal == null) {
+            return null;
+          }
+          first = first == null ? refusal : first;
+        }
+      }
+    }
+    return first == null
+        ? "%s is signed by nobody who is trusted, but by %s"
+            .formatted(last.getSubjectX500Principal(), last.getIssuerX500Principal())
+        : first;
+  }
+
+  /// Names are compared by their bytes: those that only look alike are different ones to etcd.
+  private boolean hasSigned(X509Certificate issuer, X509Certificate certificate) {
+    if (!Arrays.equals(
+            issuer.getSubjectX500Principal().getEncoded(),
+            certificate.getIssuerX500Principal().getEncoded())
+        || ++signatureChecks > MAX_SIGNATURE_CHECKS) {
+      return false;
+    }
+    try {
+      certificate.verify(issuer.getPublicKey());
+      return true;
+    } catch (GeneralSecurityException wrong) {
+      return false;
+    }
+  }
+
+  /// What is wrong with a certificate wherever it stands.
+  private @Nullable String flaw(X509Certificate certificate) {
+    if (now.isAfter(certificate.getNotAfter().toInstant())) {
+      return "expired at " + certificate.getNotAfter().toInstant();
+    }
+    if (now.isBefore(certificate.getNotBefore().toInstant())) {
+      return "is valid only from " + certificate.getNotBefore().toInstant();
+    }
+    if (certificate.getPublicKey() instanceof RSAPublicKey rsa
+        && rsa.getModulus().bitLength() < MIN_RSA_BITS) {
+      return "has an RSA key of only " + rsa.getModulus().bitLength() + " bits";
+    }
+    if (certificate.hasUnsupportedCriticalExtension()) {
+      return "has a critical extension that is unknown here";
+    }
+    return allowsPurpose(certificate) ? null : "has extended key usages without " + purpose.usage;
+  }
+
+  private boolean allowsPurpose(X509Certificate certificate) {
+    try {
+      List<String> usages = certificate.getExtendedKeyUsage();
+      return usages == null || usages.contains(purpose.objectId) || usages.contains(ANY_PURPOSE);
+    } catch (CertificateParsingException unreadable) {
+      return false;
+    }
+  }
+
+  /// What keeps a certificate from vouching for those below it.
+  private @Nullable String flawAsAuthority(X509Certificate authority, List<X509Certificate> below) {
+    // Version 1 had no way to tell who is an authority; it counts if it is trusted.
+    boolean old = authority.getVersion() < 3 && trusted.contains(authority);
+    if (!old && authority.getBasicConstraints() < 0) {
+      return "is no authority, but has signed another certificate";
+    }
+    if (!old && authority.getBasicConstraints() < below.size() - 1) {
+      return "allows only %d authorities below it (pathlen)"
+          .formatted(authority.getBasicConstraints());
+    }
+    boolean[] keyUsage = authority.getKeyUsage();
+    if (keyUsage != null && !keyUsage[SIGNS_CERTIFICATES]) {
+      return "has a key usage without keyCertSign, but has signed another certificate";
+    }
+    X509Certificate first = below.getFirst();
+    return mayVouchFor(authority, first)
+        ? null
+        : "may not vouch for the names of " + first.getSubjectX500Principal();
+  }
+
+  /// Whether the names of a certificate are within the constraints of an authority above it. As for
+  /// etcd, its own alternative names must be, too.
+  private static boolean mayVouchFor(X509Certificate authority, X509Certificate certificate) {
+    if (authority.getExtensionValue(NAME_CONSTRAINTS) == null) {
+      return true;
+    }
+    try {
+      var names = new ArrayList<List<?>>();
+      names.add(List.of(DIRECTORY_NAME, certificate.getSubjectX500Principal().getEncoded()));
+      names.addAll(alternativeNames(certificate));
+      names.addAll(alternativeNames(authority));
+      var selector = new X509CertSelector();
+      selector.setPathToNames(names);
+      return selector.match(authority);
+    } catch (CertificateParsingException | IOException | IndexOutOfBoundsException unreadable) {
+      // The JDK looks for the first letter of an empty constraint.
+      return false;
+    }
+  }
+
+  private static List<List<?>> alternativeNames(X509Certificate certificate)
+      throws CertificateParsingException {
+    Collection<List<?>> all = certificate.getSubjectAlternativeNames();
+    var names = new ArrayList<List<?>>();
+    for (List<?> name : all == null ? List.<List<?>>of() : all) {
+      if (name.getFirst().equals(HOST_NAME)) {
+        names.add(List.of(HOST_NAME, encoded(String.valueOf(name.get(1)))));
+      } else if (CONSTRAINED_NAMES.contains(name.getFirst())) {
+        names.add(name);
+      }
+    }
+    return names;
+  }
+
+  /// As text in DER: from a mere text the JDK takes no `*` and no `_`.
+  private static byte[] encoded(String host) {
+    byte[] text = host.getBytes(StandardCharsets.ISO_8859_1);
+    var encoded = new ByteArrayOutputStream();
+    encoded.write(ASCII_TEXT);
+    if (text.length > Byte.MAX_VALUE) {
+      encoded.write(LENGTH_OF_ONE_BYTE);
+    }
+    encoded.write(text.length);
+    encoded.writeBytes(text);
+    return encoded.toByteArray();
+  }
+
+  /// Whether a certificate is signed in a way that nobody can forge today.
+  private static boolean isProof(X509Certificate certificate) {
+    if (!certificate.getSigAlgName().equals("RSASSA-PSS")) {
+      return PROOFS.contains(certificate.getSigAlgName());
+    }
+    try {
+      var parameters = AlgorithmParameters.getInstance("RSASSA-PSS");
+      parameters.init(certificate.getSigAlgParams());
+      return PROVING_HASHES.contains(
+          parameters.getParameterSpec(PSSParameterSpec.class).getDigestAlgorithm());
+    } catch (GeneralSecurityException | IOException unreadable) {
+      return false;
+    }
+  }
+}

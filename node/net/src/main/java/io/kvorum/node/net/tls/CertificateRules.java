@@ -1,0 +1,49 @@
+package io.kvorum.node.net.tls;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.CRLException;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509CRL;
+import java.security.cert.X509Certificate;
+import java.util.List;
+
+/// Whom a plane takes of those that its authorities trust: who is not revoked, and has one of the
+/// names that were asked for.
+///
+/// @param revocations the file that lists them; empty: nobody is revoked
+/// @param commonNames empty: any will do, and so with host names
+public record CertificateRules(
+    String revocations, List<String> commonNames, List<String> hostnames) {
+
+  public void check(X509Certificate[] chain) throws CertificateException {
+    if (!revocations.isEmpty()) {
+      checkRevocation(chain);
+    }
+    String own = CommonName.of(chain[0]);
+    if (!commonNames.isEmpty() && !commonNames.contains(own)) {
+      throw new CertificateException("common name " + own + " is not one of " + commonNames);
+    }
+    if (!hostnames.isEmpty() && hostnames.stream().noneMatch(name -> Trust.isFor(name, chain[0]))) {
+      throw new CertificateException("the certificate carries none of " + hostnames);
+    }
+  }
+
+  /// Read on every handshake: whoever revokes a certificate writes the file and is done.
+  private void checkRevocation(X509Certificate[] chain) throws CertificateException {
+    try (InputStream in = Files.newInputStream(Path.of(revocations))) {
+      var list = (X509CRL) CertificateFactory.getInstance("X.509").generateCRL(in);
+      for (X509Certificate certificate : chain) {
+        if (list.getRevokedCertificate(certificate.getSerialNumber()) != null) {
+          throw new CertificateException(
+              "certificate " + certificate.getSerialNumber().toString(16) + " is revoked");
+        }
+      }
+    } catch (IOException | CRLException e) {
+      throw new CertificateException("cannot read the revocations in " + revocations, e);
+    }
+  }
+}

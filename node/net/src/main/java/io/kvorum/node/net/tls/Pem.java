@@ -1,0 +1,184 @@
+package io.kvorum.node.net.tls;
+
+import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.InvalidKeyException;
+import java.security.KeyFactory;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.security.spec.InvalidKeySpecException;
+import java.security.spec.KeySpec;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.X509EncodedKeySpec;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// Reads PEM text: certificates, and unencrypted keys in the forms that tools write.
+///
+/// The JDK reads private keys in PKCS #8 alone. RSA's own form (PKCS #1) and that of elliptic
+/// curves (SEC 1) are put into it. What is wrong with a text is said as what the text "holds".
+public final class Pem {
+
+  private static final Pattern BLOCK =
+      Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");
+
+  /// 1.2.840.113549.1.1.1 with its NULL parameters: rsaEncryption.
+  private static final byte[] RSA =
+      Der.sequence(
+          Der.encode(
+              Der.OBJECT_ID,
+              new byte[] {0x2A, (byte) 0x86, 0x48, (byte) 0x86, (byte) 0xF7, 0x0D, 1, 1, 1}),
+          new byte[] {0x05, 0x00});
+
+  /// 1.2.840.10045.2.1: ecPublicKey.
+  private static final byte[] EC =
+      Der.encode(Der.OBJECT_ID, new byte[] {0x2A, (byte) 0x86, 0x48, (byte) 0xCE, 0x3D, 2, 1});
+
+  private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA");
+  private static final byte[] VERSION = Der.encode(Der.INTEGER, new byte[] {0});
+
+  private Pem() {}
+
+  /// All certificates in the order of the text, at least one.
+  public static List<X509Certificate> certificates(String text) throws CertificateException {
+    var certificates = new ArrayList<X509Certificate>();
+    Matcher block = BLOCK.matcher(text);
+    while (block.find()) {
+      if (block.group(1).equals("CERTIFICATE")) {
+        certificates.add(certificate(block.group(2)));
+      }
+    }
+    if (certificates.isEmpty()) {
+      throw new CertificateException("holds no certificate (expected -----BEGIN CERTIFICATE-----)");
+    }
+    return certificates;
+  }
+
+  /// One block, such as a `CERTIFICATE` or a `PRIVATE KEY`.
+  public static String text(String what, byte[] bytes) {
+    String body =
+        Base64.getMimeEncoder(64, "\n".getBytes(StandardCharsets.US_ASCII)).encodeToString(bytes);
+    return "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(what, body, what);
+  }
+
+  /// The first private key of the text.
+  public static PrivateKey privateKey(String text) throws InvalidKeyException {
+    Matcher block = BLOCK.matcher(text);
+    while (block.find()) {
+      String body = block.group(2);
+      switch (block.group(1)) {
+        case "PRIVATE KEY" -> {
+          return fromPkcs8(bytes(body));
+        }
+        case "RSA PRIVATE KEY" -> {
+          return fromPkcs8(Der.sequence(VERSION, RSA, Der.encode(Der.OCTETS, bytes(body))));
+        }
+        case "EC PRIVATE KEY" -> {
+          return fromPkcs8(fromSec1(bytes(body)));
+        }
+        case "ENCRYPTED PRIVATE KEY" ->
+            throw new InvalidKeyException(
+                "is encrypted: write it in clear, as nobody can be asked for its password");
+        case String _ -> {}
+      }
+    }
+    throw new InvalidKeyException("holds no private key (expected -----BEGIN PRIVATE KEY-----)");
+  }
+
+  /// The first public key of the text, alone or in a certificate.
+  public static PublicKey publicKey(String text) throws GeneralSecurityException {
+    Matcher block = BLOCK.matcher(text);
+    while (block.find()) {
+      String body = block.group(2);
+      switch (block.group(1)) {
+        case "CERTIFICATE" -> {
+          return certificate(body).getPublicKey();
+        }
+        case "PUBLIC KEY" -> {
+          return fromX509(bytes(body));
+        }
+        case "RSA PUBLIC KEY" -> {
+          byte[] key = bytes(body);
+          var withoutUnusedBits = new byte[key.length + 1];
+          System.arraycopy(key, 0, withoutUnusedBits, 1, key.length);
+          return fromX509(Der.sequence(RSA, Der.encode(Der.BITS, withoutUnusedBits)));
+        }
+        case String _ -> {}
+      }
+    }
+    throw new InvalidKeyException("holds no public key (expected -----BEGIN PUBLIC KEY-----)");
+  }
+
+  private static X509Certificate certificate(String body) throws CertificateException {
+    try {
+      return (X509Certificate)
+          CertificateFactory.getInstance("X.509")
+              .generateCertificate(new ByteArrayInputStream(bytes(body)));
+    } catch (CertificateException e) {
+      throw new CertificateException("holds a damaged certificate: " + e.getMessage(), e);
+    } catch (InvalidKeyException e) {
+      throw new CertificateException(e.getMessage(), e);
+    }
+  }
+
+  private static byte[] fromSec1(byte[] key) throws InvalidKeyException {
+    try {
+      for (Der.Value part : Der.decode(Der.decode(key).getFirst().content())) {
+        if (part.tag() == Der.PARAMETERS) {
+          return Der.sequence(
+              VERSION, Der.sequence(EC, part.content()), Der.encode(Der.OCTETS, key));
+        }
+      }
+    } catch (IllegalArgumentException e) {
+      throw new InvalidKeyException("holds a damaged EC key", e);
+    }
+    throw new InvalidKeyException("holds an EC key that does not name its curve");
+  }
+
+  private static PrivateKey fromPkcs8(byte[] encoded) throws InvalidKeyException {
+    return ofAnyKind(
+        new PKCS8EncodedKeySpec(encoded),
+        KeyFactory::generatePrivate,
+        "holds a private key that is damaged or of an unknown kind");
+  }
+
+  private static PublicKey fromX509(byte[] encoded) throws InvalidKeyException {
+    return ofAnyKind(
+        new X509EncodedKeySpec(encoded),
+        KeyFactory::generatePublic,
+        "holds a public key that is damaged or of an unknown kind");
+  }
+
+  private interface Reading<K> {
+    K read(KeyFactory factory, KeySpec encoded) throws InvalidKeySpecException;
+  }
+
+  private static <K> K ofAnyKind(KeySpec encoded, Reading<K> reading, String otherwise)
+      throws InvalidKeyException {
+    for (String algorithm : ALGORITHMS) {
+      try {
+        return reading.read(KeyFactory.getInstance(algorithm), encoded);
+      } catch (InvalidKeySpecException _) {
+        // Another algorithm's key: the next one is tried, and none means failure below.
+      } catch (GeneralSecurityException e) {
+        throw new IllegalStateException("every JDK has " + algorithm, e);
+      }
+    }
+    throw new InvalidKeyException(otherwise);
+  }
+
+  private static byte[] bytes(String base64) throws InvalidKeyException {
+    try {
+      return Base64.getMimeDecoder().decode(base64);
+    } catch (IllegalArgumentException e) {
+      throw new InvalidKeyException("holds a block that is not base64", e);
+    }
+  }
+}

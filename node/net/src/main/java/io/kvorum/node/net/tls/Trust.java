@@ -1,0 +1,188 @@
+package io.kvorum.node.net.tls;
+
+import java.net.InetAddress;
+import java.net.Socket;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedTrustManager;
+import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
+
+/// Whom one side of a TLS connection trusts, by the rules of Go's `x509.Verify`: a file of
+/// authorities means the same here as to etcd.
+///
+/// The JDK's own trust managers ask nothing of the authorities themselves. They would trust one
+/// that has expired, or that was made for other names or purposes.
+public final class Trust extends X509ExtendedTrustManager {
+
+  private static final int HOST_NAME = 2;
+  private static final int ADDRESS = 7;
+
+  private final @Nullable Set<X509Certificate> authorities;
+  private final Rule rule;
+
+  /// What else is asked of certificates that are trusted.
+  @FunctionalInterface
+  public interface Rule {
+    void check(X509Certificate[] shown) throws CertificateException;
+  }
+
+  private Trust(@Nullable Set<X509Certificate> authorities, Rule rule) {
+    this.authorities = authorities;
+    this.rule = rule;
+  }
+
+  /// In whom these authorities vouch for, and in each of these certificates itself.
+  public static Trust in(Collection<X509Certificate> authorities, Rule rule) {
+    return new Trust(new LinkedHashSet<>(authorities), rule);
+  }
+
+  /// In whoever it is: what is left is that nobody else reads along.
+  public static Trust inEverybody(Rule rule) {
+    return new Trust(null, rule);
+  }
+
+  /// Those that come with the JVM. Reading them takes a while.
+  public static List<X509Certificate> machineAuthorities() {
+    try {
+      var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      factory.init((KeyStore) null);
+      for (TrustManager manager : factory.getTrustManagers()) {
+        if (manager instanceof X509TrustManager authorities) {
+          return List.of(authorities.getAcceptedIssuers());
+        }
+      }
+      throw new IllegalStateException("the JDK has no X.509 trust manager");
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("the JVM's authorities can't be read", e);
+    }
+  }
+
+  /// Whether a certificate is for a host: `*` stands for one label at the beginning, and the
+  /// subject does not count.
+  public static boolean isFor(String host, X509Certificate certificate) {
+    try {
+      Collection<List<?>> names = certificate.getSubjectAlternativeNames();
+      return names != null && names.stream().anyMatch(name -> isFor(host, name));
+    } catch (CertificateParsingException unreadable) {
+      return false;
+    }
+  }
+
+  private static boolean isFor(String host, List<?> name) {
+    String value = String.valueOf(name.get(1));
+    InetAddress address = address(host);
+    if (address != null) {
+      return name.getFirst().equals(ADDRESS) && address.equals(address(value));
+    }
+    int dot = host.indexOf('.');
+    String wildcard = dot < 0 ? "*" : "*" + host.substring(dot);
+    return name.getFirst().equals(HOST_NAME)
+        && (value.equalsIgnoreCase(host) || value.equalsIgnoreCase(wildcard));
+  }
+
+  /// Null when the host is a name.
+  private static @Nullable InetAddress address(String host) {
+    boolean enclosed = host.startsWith("[") && host.endsWith("]");
+    try {
+      return InetAddress.ofLiteral(enclosed ? host.substring(1, host.length() - 1) : host);
+    } catch (IllegalArgumentException name) {
+      return null;
+    }
+  }
+
+  /// @param host that the certificate must be for; null: any will do
+  /// @throws CertificateException says which certificate is to blame, and why
+  void require(X509Certificate[] shown, KeyPurpose purpose, @Nullable String host)
+      throws CertificateException {
+    if (authorities != null) {
+      if (host != null && !isFor(host, shown[0])) {
+        throw new CertificateException(
+            "%s is not for %s, but for %s"
+                .formatted(shown[0].getSubjectX500Principal(), host, names(shown[0])));
+      }
+      new CertPathSearch(authorities, List.of(shown), purpose).require();
+    }
+    rule.check(shown);
+  }
+
+  private static List<String> names(X509Certificate certificate)
+      throws CertificateParsingException {
+    Collection<List<?>> names = certificate.getSubjectAlternativeNames();
+    return names == null
+        ? List.of()
+        : names.stream().map(name -> String.valueOf(name.get(1))).toList();
+  }
+
+  // ---- As the JDK asks
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+      throws CertificateException {
+    require(chain, KeyPurpose.CLIENT, null);
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
+      throws CertificateException {
+    require(chain, KeyPurpose.CLIENT, null);
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
+    require(chain, KeyPurpose.CLIENT, null);
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+      throws CertificateException {
+    require(
+        chain,
+        KeyPurpose.SERVER,
+        asksForHost(engine.getSSLParameters()) ? dialled(engine.getPeerHost()) : null);
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
+      throws CertificateException {
+    boolean asks = socket instanceof SSLSocket tls && asksForHost(tls.getSSLParameters());
+    require(
+        chain,
+        KeyPurpose.SERVER,
+        asks ? dialled(((SSLSocket) socket).getHandshakeSession().getPeerHost()) : null);
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
+    require(chain, KeyPurpose.SERVER, null);
+  }
+
+  /// No certificate is for a host that nobody named.
+  private static String dialled(@Nullable String host) {
+    return host == null ? "a host without a name" : host;
+  }
+
+  private static boolean asksForHost(SSLParameters parameters) {
+    String identification = parameters.getEndpointIdentificationAlgorithm();
+    return identification != null && !identification.isEmpty();
+  }
+
+  @Override
+  public X509Certificate[] getAcceptedIssuers() {
+    return authorities == null
+        ? new X509Certificate[0]
+        : authorities.toArray(new X509Certificate[0]);
+  }
+}

@@ -1,0 +1,78 @@
+package io.kvorum.node.proxy;
+
+import io.kvorum.node.proxy.grpc.GrpcProxy;
+import io.kvorum.node.proxy.tcp.TcpGateway;
+import io.kvorum.node.runtime.config.ConfigNotice;
+import io.kvorum.node.runtime.config.ExitCode;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.ProxyConfig;
+import io.kvorum.node.runtime.config.ProxyConfigReader;
+import io.kvorum.node.runtime.config.ProxyConfigReader.Request;
+import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.runtime.config.Version;
+import io.kvorum.node.runtime.logging.Logs;
+import io.kvorum.node.runtime.process.ProcessExit;
+import io.kvorum.node.runtime.process.Signals;
+import io.kvorum.node.runtime.process.SystemdNotify;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The process around a gRPC proxy or a TCP gateway: command line, signals, and the exit code.
+public final class ProxyLauncher {
+
+  private ProxyLauncher() {}
+
+  /// Does what the command line asks for; the returned code is the process's.
+  public static ExitCode run(List<String> arguments) {
+    try {
+      return switch (ProxyConfigReader.read(arguments)) {
+        case Request.Print(String text) -> {
+          System.out.print(text);
+          yield ExitCode.GRACEFUL;
+        }
+        case Request.Run(ProxyConfig config, List<ConfigNotice> notices) ->
+            run(arguments.getFirst(), config, notices);
+      };
+    } catch (StartFailure e) {
+      System.err.println("kvorum " + arguments.getFirst() + ": " + e.getMessage());
+      return e.exitCode();
+    }
+  }
+
+  private static ExitCode run(String name, ProxyConfig config, List<ConfigNotice> notices) {
+    boolean debug = config instanceof ProxyConfig.GrpcProxy proxy && proxy.debug();
+    Logs.configure(
+        new NodeConfig.Logging(
+            debug ? NodeConfig.Logging.Level.DEBUG : NodeConfig.Logging.Level.INFO,
+            false,
+            List.of("stderr")));
+    Logger log = LoggerFactory.getLogger(name);
+    for (ConfigNotice notice : notices) {
+      (notice.warning() ? log.atWarn() : log.atInfo()).log(notice.text());
+    }
+    log.atInfo().addKeyValue("version", Version.product()).log("starting");
+    var asked = new CompletableFuture<Integer>();
+    Signals.listen(signal -> ProcessExit.onStopSignal(asked.complete(signal), signal));
+    try (AutoCloseable _ = start(config)) {
+      SystemdNotify.tellReady();
+      Signals.tell(asked.join());
+    } catch (StartFailure e) {
+      log.atError().addKeyValue("exit-code", e.exitCode().code()).log(e.getMessage());
+      return e.exitCode();
+    } catch (Exception e) {
+      log.error("a defect of the program", e);
+      return ExitCode.INTERNAL;
+    }
+    log.info("stopped");
+    return ExitCode.GRACEFUL;
+  }
+
+  private static AutoCloseable start(ProxyConfig config) {
+    return switch (config) {
+      case ProxyConfig.GrpcProxy proxy -> GrpcProxy.start(proxy);
+      case ProxyConfig.Gateway gateway -> TcpGateway.start(gateway);
+    };
+  }
+}

@@ -1,0 +1,73 @@
+package io.kvorum.node.proxy.grpc;
+
+import io.grpc.NameResolver;
+import io.grpc.NameResolverProvider;
+import io.kvorum.node.net.dns.HostNameResolver;
+import io.kvorum.node.runtime.config.Endpoint;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Where the members are, for gRPC: a list that may change while the proxy runs, and whose names
+/// are looked up again when a connection is lost.
+final class MemberResolver extends NameResolverProvider {
+
+  static final String SCHEME = "kvorum-members";
+
+  /// Above the JDK's resolver, which takes every scheme that nobody else does.
+  private static final int PRIORITY = 5;
+
+  private volatile List<Endpoint> endpoints;
+  private volatile @Nullable HostNameResolver resolver;
+
+  MemberResolver(List<Endpoint> endpoints) {
+    this.endpoints = List.copyOf(endpoints);
+  }
+
+  List<Endpoint> endpoints() {
+    return endpoints;
+  }
+
+  /// From now on these are the members.
+  void follow(List<Endpoint> others) {
+    endpoints = List.copyOf(others);
+    HostNameResolver open = resolver;
+    if (open != null) {
+      open.refresh();
+    }
+  }
+
+  @Override
+  protected boolean isAvailable() {
+    return true;
+  }
+
+  @Override
+  protected int priority() {
+    return PRIORITY;
+  }
+
+  @Override
+  public String getDefaultScheme() {
+    return SCHEME;
+  }
+
+  @Override
+  public @Nullable NameResolver newNameResolver(URI target, NameResolver.Args args) {
+    if (!SCHEME.equals(target.getScheme())) {
+      return null;
+    }
+    var opened = new HostNameResolver(args.getSynchronizationContext(), this::places);
+    resolver = opened;
+    return opened;
+  }
+
+  private List<InetSocketAddress> places() {
+    return endpoints.stream()
+        .map(endpoint ->
+            InetSocketAddress.createUnresolved(
+                endpoint.host().isEmpty() ? "127.0.0.1" : endpoint.host(), endpoint.port()))
+        .toList();
+  }
+}

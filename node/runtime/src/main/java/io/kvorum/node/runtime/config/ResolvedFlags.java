@@ -1,0 +1,231 @@
+package io.kvorum.node.runtime.config;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/// The values that hold, each from the source that wins, and what there is to say about the rest.
+///
+/// A flag beats its environment variable. With a configuration file everything else is ignored, and
+/// a notice names what was.
+final class ResolvedFlags {
+
+  private static final String VERSION_VARIABLE = "ETCD_VERSION";
+  private static final String ARCHITECTURE_VARIABLE = "ETCD_UNSUPPORTED_ARCH";
+
+  private final Map<String, FlagValue> given = new LinkedHashMap<>();
+  private final List<ConfigNotice> notices = new ArrayList<>();
+  private final Map<String, Boolean> gates = new LinkedHashMap<>();
+
+  private final Function<String, Flag<?>> table;
+
+  private ResolvedFlags(Function<String, Flag<?>> table) {
+    this.table = table;
+  }
+
+  /// Those of a program that is told by its command line alone.
+  ///
+  /// @param table the flags that it has
+  static ResolvedFlags gather(Map<String, FlagValue> commandLine, Function<String, Flag<?>> table) {
+    var settings = new ResolvedFlags(table);
+    settings.given.putAll(commandLine);
+    settings.judgeStandings();
+    return settings;
+  }
+
+  static ResolvedFlags gather(Map<String, FlagValue> commandLine, Map<String, String> environment) {
+    var settings = new ResolvedFlags(FlagTable::named);
+    Map<String, FlagValue> variables = settings.variables(environment);
+    String fileFlag = MemberFlags.CONFIG_FILE.name();
+    FlagValue file = commandLine.getOrDefault(fileFlag, variables.get(fileFlag));
+    if (file != null && !file.text().isEmpty()) {
+      settings.noteIgnored(file, commandLine, variables);
+      settings.given.putAll(ConfigFile.read(file.text(), settings.notices::add));
+    } else {
+      settings.noteShadowed(commandLine, variables);
+      settings.given.putAll(variables);
+      settings.given.putAll(commandLine);
+    }
+    settings.moveOldNames();
+    settings.judgeStandings();
+    settings.judgeGates();
+    return settings;
+  }
+
+  /// Whether a feature gate is on: by its own name, by that of its stage, or by default.
+  boolean isOn(FeatureGates.Gate gate) {
+    String stage = gate.stage().equals("ALPHA") ? "AllAlpha" : "AllBeta";
+    return gates.getOrDefault(gate.name(), gates.getOrDefault(stage, gate.on()));
+  }
+
+  /// The value of a flag: what was given, or its default.
+  <T> T value(Flag<T> flag) {
+    FlagValue text = given.get(flag.name());
+    return text == null ? flag.defaultValue() : parse(flag, text);
+  }
+
+  boolean isSet(Flag<?> flag) {
+    return given.containsKey(flag.name());
+  }
+
+  /// How a message names the flag: as the one who set it wrote it.
+  String subject(Flag<?> flag) {
+    FlagValue text = given.get(flag.name());
+    return text == null ? "--" + flag.name() : text.subject(flag);
+  }
+
+  List<ConfigNotice> notices() {
+    return notices;
+  }
+
+  private Map<String, FlagValue> variables(Map<String, String> environment) {
+    var variables = new LinkedHashMap<String, FlagValue>();
+    for (Flag<?> flag : FlagTable.all()) {
+      String text = environment.get(flag.environmentName());
+      if (text != null && !text.isEmpty() && !flag.environmentName().equals(VERSION_VARIABLE)) {
+        variables.put(flag.name(), new FlagValue(text, new FlagValue.Source.Environment()));
+      }
+    }
+    environment.keySet().stream()
+        .filter(name -> name.startsWith(Flag.ENVIRONMENT_PREFIX))
+        .filter(name -> !name.equals(VERSION_VARIABLE) && !name.equals(ARCHITECTURE_VARIABLE))
+        .filter(name -> FlagTable.all().stream().noneMatch(f -> f.environmentName().equals(name)))
+        .sorted()
+        .forEach(this::ignoreVariable);
+    return variables;
+  }
+
+  private void ignoreVariable(String name) {
+    var misspelling =
+        SpellingSuggestions.of(
+            name.substring(Flag.ENVIRONMENT_PREFIX.length())
+                .toLowerCase(Locale.ROOT)
+                .replace('_', '-'),
+            FlagTable.all().stream().collect(Collectors.toMap(Flag::name, Flag::name)));
+    String what = "unrecognized environment variable " + name + misspelling.suggestion();
+    if (misspelling.wasToGuard()) {
+      throw StartFailure.configuration(what);
+    }
+    notices.add(ConfigNotice.warning(what));
+  }
+
+  private void noteIgnored(
+      FlagValue file, Map<String, FlagValue> commandLine, Map<String, FlagValue> variables) {
+    var ignored = new ArrayList<String>();
+    commandLine.forEach((name, text) -> addIgnored(ignored, name, text));
+    variables.forEach((name, text) -> addIgnored(ignored, name, text));
+    if (!ignored.isEmpty()) {
+      notices.add(
+          ConfigNotice.warning(
+              "the configuration file "
+                  + file.text()
+                  + " holds the whole configuration; ignored: "
+                  + String.join(", ", ignored)));
+    }
+  }
+
+  private static void addIgnored(List<String> ignored, String name, FlagValue text) {
+    if (!name.equals(MemberFlags.CONFIG_FILE.name())) {
+      ignored.add(text.subject(FlagTable.named(name)));
+    }
+  }
+
+  private void noteShadowed(Map<String, FlagValue> commandLine, Map<String, FlagValue> variables) {
+    for (String name : variables.keySet()) {
+      if (commandLine.containsKey(name)) {
+        notices.add(
+            ConfigNotice.information(
+                "--"
+                    + name
+                    + " is set and wins over the environment variable "
+                    + FlagTable.named(name).environmentName()));
+      }
+    }
+  }
+
+  private void moveOldNames() {
+    for (var entry : List.copyOf(given.entrySet())) {
+      String name = entry.getKey();
+      FlagValue text = entry.getValue();
+      Flag<?> flag = FlagTable.named(name);
+      if (flag.standing() instanceof FlagSupport.Renamed(String to)) {
+        if (given.containsKey(to)) {
+          throw StartFailure.configuration(
+              "--" + name + " is the old name of --" + to + ": set only --" + to);
+        }
+        given.put(to, text);
+        given.remove(name);
+        notices.add(
+            ConfigNotice.warning(text.subject(flag) + " is deprecated, use --" + to + " instead"));
+      }
+    }
+  }
+
+  private void judgeStandings() {
+    given.forEach((name, text) -> judge(table.apply(name), text));
+  }
+
+  private <T> void judge(Flag<T> flag, FlagValue text) {
+    T value = parse(flag, text);
+    switch (flag.standing()) {
+      case FlagSupport.Works(), FlagSupport.Renamed(_) -> {}
+      case FlagSupport.NoEffect(String why) -> {
+        if (!value.equals(flag.defaultValue())) {
+          notices.add(ConfigNotice.warning(text.subject(flag) + " has no effect: " + why));
+        }
+      }
+      case FlagSupport.Refused(String why) -> {
+        if (!value.equals(flag.defaultValue())) {
+          throw StartFailure.configuration(
+              text.subject(flag) + "=" + text.text() + " is not supported: " + why);
+        }
+      }
+      case FlagSupport.Gate(String gate) -> {
+        gates.put(gate, (Boolean) value);
+        notices.add(
+            ConfigNotice.warning(
+                text.subject(flag)
+                    + " is deprecated, use --feature-gates="
+                    + gate
+                    + "="
+                    + value
+                    + " instead"));
+      }
+    }
+  }
+
+  private void judgeGates() {
+    FlagValue text = given.get(MemberFlags.FEATURE_GATES.name());
+    if (text != null) {
+      try {
+        FeatureGates.parse(text.text())
+            .forEach((gate, value) -> {
+              if (gates.put(gate, value) != null) {
+                throw new IllegalArgumentException(
+                    gate + " is also set by its old experimental flag");
+              }
+            });
+      } catch (IllegalArgumentException e) {
+        throw invalid(MemberFlags.FEATURE_GATES, text, e);
+      }
+    }
+    FeatureGates.refusals(gates).forEach(line -> notices.add(ConfigNotice.warning(line)));
+  }
+
+  private static <T> T parse(Flag<T> flag, FlagValue text) {
+    try {
+      return flag.parse(text.text());
+    } catch (IllegalArgumentException e) {
+      throw invalid(flag, text, e);
+    }
+  }
+
+  private static StartFailure invalid(Flag<?> flag, FlagValue text, IllegalArgumentException e) {
+    return StartFailure.configuration(
+        "invalid value \"" + text.text() + "\" for " + text.subject(flag) + ": " + e.getMessage());
+  }
+}

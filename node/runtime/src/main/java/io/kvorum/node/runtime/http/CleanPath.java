@@ -1,0 +1,57 @@
+package io.kvorum.node.runtime.http;
+
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+
+/// Paths as people join them by hand, as in `//health`: who asks for one is sent to the right one,
+/// as by etcd.
+public final class CleanPath {
+
+  private CleanPath() {}
+
+  /// The path without empty parts and without "." and "..", with a slash at its end if it had one.
+  public static String of(HttpCall call) {
+    Deque<String> parts = new ArrayDeque<>();
+    for (String part : call.path().split("/", -1)) {
+      if (part.equals("..")) {
+        parts.pollLast();
+      } else if (!part.isEmpty() && !part.equals(".")) {
+        parts.addLast(part);
+      }
+    }
+    String clean = "/" + String.join("/", parts);
+    return call.path().endsWith("/") && !clean.equals("/") ? clean + "/" : clean;
+  }
+
+  /// Sends a client there. Readers are shown the way, too.
+  public static HttpAnswer sendTo(String path, HttpCall call) {
+    String location;
+    try {
+      location = new URI(null, null, path, null).toASCIIString();
+    } catch (URISyntaxException _) {
+      return HttpAnswer.notFound();
+    }
+    String target = call.rawQuery().isEmpty() ? location : location + "?" + call.rawQuery();
+    boolean reads = call.method().equals("GET") || call.method().equals("HEAD");
+    HttpAnswer answer =
+        reads
+            ? HttpAnswer.of(
+                301,
+                "text/html; charset=utf-8",
+                "<a href=\"" + escaped(target) + "\">Moved Permanently</a>.\n\n")
+            : HttpAnswer.empty(301);
+    return answer.with(List.of(Map.entry("location", target)));
+  }
+
+  private static String escaped(String text) {
+    return text.replace("&", "&amp;")
+        .replace("<", "&lt;")
+        .replace(">", "&gt;")
+        .replace("\"", "&#34;")
+        .replace("'", "&#39;");
+  }
+}

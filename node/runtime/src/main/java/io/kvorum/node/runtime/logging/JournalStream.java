@@ -1,0 +1,32 @@
+package io.kvorum.node.runtime.logging;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.Arrays;
+
+/// Sends what is written at once as one message. What the journal does not take goes to standard
+/// error: it may be starting anew.
+final class JournalStream extends OutputStream {
+
+  private final String socket;
+
+  JournalStream(String socket) {
+    this.socket = socket;
+  }
+
+  @Override
+  public void write(int one) {
+    write(new byte[] {(byte) one}, 0, 1);
+  }
+
+  @Override
+  public void write(byte[] bytes, int from, int length) {
+    byte[] message = Arrays.copyOfRange(bytes, from, from + length);
+    try {
+      UnixDatagram.send(socket, message);
+    } catch (IOException e) {
+      System.err.write(message, 0, length);
+      System.err.flush();
+    }
+  }
+}

@@ -1,0 +1,42 @@
+package io.kvorum.node.runtime.logging;
+
+import org.slf4j.Logger;
+
+/// Warnings that others can cause as often as they like: so many in ten seconds are written, and
+/// the next one says how many were left out.
+public final class RateLimitedLog {
+
+  private static final long PERIOD_NANOS = 10_000_000_000L;
+
+  private final Logger log;
+  private final int maxLines;
+  private long periodNanos = System.nanoTime() - PERIOD_NANOS;
+  private int lines;
+  private long leftOut;
+
+  /// Writes one line in ten seconds.
+  public RateLimitedLog(Logger log) {
+    this(log, 1);
+  }
+
+  /// @param maxLines in ten seconds
+  RateLimitedLog(Logger log, int maxLines) {
+    this.log = log;
+    this.maxLines = maxLines;
+  }
+
+  public synchronized void warn(String text) {
+    long now = System.nanoTime();
+    if (now - periodNanos >= PERIOD_NANOS) {
+      periodNanos = now;
+      lines = 0;
+    }
+    if (lines == maxLines) {
+      leftOut++;
+      return;
+    }
+    lines++;
+    log.warn(leftOut == 0 ? "{}" : "{}, and {} more like this", text, leftOut);
+    leftOut = 0;
+  }
+}

@@ -1,0 +1,32 @@
+package io.kvorum.node.runtime.logging;
+
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.unix.Socket;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/// Messages to a unix socket that takes datagrams, as those of systemd do. The JDK has none.
+public final class UnixDatagram {
+
+  private UnixDatagram() {}
+
+  /// Sends one.
+  ///
+  /// @param place a file, or a name behind `@` that is no file's
+  public static void send(String place, byte[] message) throws IOException {
+    if (!Epoll.isAvailable()) {
+      throw new IOException("no such sockets here: " + Epoll.unavailabilityCause());
+    }
+    byte[] path = place.replaceFirst("^@", "\0").getBytes(StandardCharsets.UTF_8);
+    Socket socket = Socket.newSocketDomainDgram();
+    try {
+      ByteBuffer bytes = ByteBuffer.allocateDirect(message.length).put(message);
+      if (socket.sendToDomainSocket(bytes, 0, message.length, path) < message.length) {
+        throw new IOException("too many messages wait there");
+      }
+    } finally {
+      socket.close();
+    }
+  }
+}

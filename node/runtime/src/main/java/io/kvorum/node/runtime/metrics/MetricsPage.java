@@ -1,0 +1,43 @@
+package io.kvorum.node.runtime.metrics;
+
+import io.kvorum.node.runtime.http.HttpAnswer;
+import io.prometheus.metrics.config.EscapingScheme;
+import io.prometheus.metrics.core.metrics.CounterWithCallback;
+import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.atomic.LongAdder;
+
+/// What a registry holds, as a page; it counts how often it is asked for.
+public final class MetricsPage implements MetricsText {
+
+  private final PrometheusRegistry registry;
+  private final PrometheusTextFormatWriter writer = PrometheusTextFormatWriter.create();
+  private final LongAdder scrapes = new LongAdder();
+
+  public MetricsPage(PrometheusRegistry registry) {
+    this.registry = registry;
+    CounterWithCallback.builder()
+        .name("promhttp_metric_handler_requests_total")
+        .help("Scrapes.")
+        .labelNames("code")
+        .callback(callback -> callback.call(scrapes.doubleValue(), "200"))
+        .register(registry);
+  }
+
+  @Override
+  public HttpAnswer scrape() {
+    scrapes.increment();
+    var page = new ByteArrayOutputStream();
+    try {
+      writer.write(page, registry.scrape(), EscapingScheme.UNDERSCORE_ESCAPING);
+    } catch (IOException e) {
+      throw new UncheckedIOException("writing to memory failed", e);
+    }
+    return HttpAnswer.ok(
+        writer.getContentType(), GoNumbers.inSamples(page.toString(StandardCharsets.UTF_8)));
+  }
+}

@@ -1,0 +1,51 @@
+package io.kvorum.node.runtime.port;
+
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.InternalProtocolNegotiationEvent;
+import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
+import io.grpc.netty.InternalProtocolNegotiators;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/// The first handler of a connection to a gRPC port that speaks both plaintext and TLS. The first
+/// byte decides.
+final class PlainOrTls extends ByteToMessageDecoder {
+
+  /// A connection that says nothing for so long is closed.
+  private static final long DECISION_SECONDS = 10;
+
+  private final GrpcHttp2ConnectionHandler grpc;
+  private final ProtocolNegotiator tls;
+
+  PlainOrTls(GrpcHttp2ConnectionHandler grpc, ProtocolNegotiator tls) {
+    this.grpc = grpc;
+    this.tls = tls;
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext ctx) {
+    var _ =
+        ctx.executor().schedule(() -> closeIfUndecided(ctx), DECISION_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private static void closeIfUndecided(ChannelHandlerContext ctx) {
+    if (!ctx.isRemoved()) {
+      var _ = ctx.close();
+    }
+  }
+
+  @Override
+  protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
+    ProtocolNegotiator chosen =
+        in.getUnsignedByte(in.readerIndex()) == PortProtocols.TLS_HANDSHAKE
+            ? tls
+            : InternalProtocolNegotiators.serverPlaintext();
+    ctx.pipeline().addAfter(ctx.name(), null, chosen.newHandler(grpc));
+    // grpc-netty's own start event came before there was a handler for it.
+    ctx.fireUserEventTriggered(InternalProtocolNegotiationEvent.getDefault());
+    ctx.pipeline().remove(this);
+  }
+}

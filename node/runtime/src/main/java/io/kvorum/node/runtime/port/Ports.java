@@ -1,0 +1,190 @@
+package io.kvorum.node.runtime.port;
+
+import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.NettyServerBuilder;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.limits.ConnectionLimit;
+import io.kvorum.node.runtime.limits.ConnectionMemory;
+import io.kvorum.node.runtime.limits.OpenFiles;
+import io.kvorum.node.runtime.metrics.GrpcMetrics;
+import io.kvorum.node.runtime.rpc.NoCompression;
+import io.kvorum.node.runtime.rpc.RequestDecoding;
+import io.kvorum.node.runtime.tls.ServerTls;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.epoll.EpollServerSocketChannel;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Listeners that serve gRPC and HTTP on one port each, within the same limits.
+public final class Ports {
+
+  /// Room for the fields around keys and values, as etcd adds it.
+  public static final int GRPC_OVERHEAD_BYTES = 512 * 1024;
+
+  /// All headers of a call; tokens and tracing fit, floods do not.
+  private static final int MAX_METADATA_BYTES = 16 * 1024;
+
+  /// Unread bytes a client may have under way on one stream. Fixed: measuring the best size would
+  /// cost a ping for every message.
+  private static final int FLOW_WINDOW_BYTES = 1024 * 1024;
+
+  /// Connections that wait for being accepted: a thousand clients may come at once.
+  private static final int BACKLOG = 1_024;
+
+  /// How long requests in flight may take when the ports close; streams end at once.
+  private static final long HTTP_DRAIN_MILLIS = 1_000;
+
+  /// Connections of ports without gRPC beyond those of clients: a probe that fails ends the member.
+  private static final int SPARE_FOR_PROBES = 20;
+
+  private final EventLoops loops;
+  private final GrpcMetrics metrics;
+  private final @Nullable ServerTls tls;
+  private final Limits limits;
+  private final ClientTimeouts patience;
+  private final RequestMemory memory;
+  private final ConnectionMemory held;
+  private final ConnectionLimit connections;
+  private final Http1Connections http1;
+  private final OpenExchanges talks = new OpenExchanges();
+  private final List<Server> servers = new ArrayList<>();
+
+  /// What clients may do.
+  ///
+  /// @param maxMessageBytes of a request by gRPC
+  /// @param reusePort whether other processes may listen on the same ports
+  public record Limits(int maxMessageBytes, NodeConfig.Calls calls, boolean reusePort) {}
+
+  /// What a port serves.
+  ///
+  /// @param pages null: nothing over HTTP
+  public record Content(List<ServerServiceDefinition> services, @Nullable HttpPages pages) {
+    public Content {
+      services = List.copyOf(services);
+    }
+  }
+
+  /// @param tls absent: no listener is secure
+  public Ports(EventLoops loops, GrpcMetrics metrics, @Nullable ServerTls tls, Limits limits) {
+    this(loops, metrics, tls, limits, ClientTimeouts.USUAL);
+  }
+
+  public Ports(
+      EventLoops loops,
+      GrpcMetrics metrics,
+      @Nullable ServerTls tls,
+      Limits limits,
+      ClientTimeouts patience) {
+    this.loops = loops;
+    this.metrics = metrics;
+    this.tls = tls;
+    this.limits = limits;
+    this.patience = patience;
+    this.memory = RequestMemory.ofHeap(limits.maxMessageBytes());
+    long capacity = Math.max(Runtime.getRuntime().maxMemory() / 2, 2L * limits.maxMessageBytes());
+    this.held = new ConnectionMemory(capacity);
+    this.connections = new ConnectionLimit("clients", OpenFiles.ofProcess().ofClients(), held);
+    this.http1 = new Http1Connections(patience);
+  }
+
+  /// Opens a port.
+  public synchronized void listen(Listener listener, Content content) {
+    var protocols =
+        new PortProtocols(
+            content.pages(),
+            http1,
+            talks,
+            listener.secure() ? tls : null,
+            listener.plain(),
+            patience,
+            limits.maxMessageBytes(),
+            memory);
+    EventLoops.Place place = loops.place(listener.address());
+    NettyServerBuilder builder =
+        FrameLimits.limit(
+                NettyServerBuilder.forAddress(place.address(), protocols.credentials()),
+                limits.calls().maxConcurrent())
+            .bossEventLoopGroup(loops.group())
+            .workerEventLoopGroup(loops.group())
+            .channelFactory(
+                connections.listeners(
+                    place.channel(), content.services().isEmpty() ? SPARE_FOR_PROBES : 0))
+            .directExecutor()
+            .addServices(content.services().stream().map(RequestDecoding::of).toList())
+            .addStreamTracerFactory(metrics)
+            // An HTTP/1.1 connection never becomes gRPC's: its own handlers bound it.
+            .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)
+            .maxInboundMessageSize(limits.maxMessageBytes())
+            .decompressorRegistry(NoCompression.MESSAGES)
+            .maxInboundMetadataSize(MAX_METADATA_BYTES)
+            .flowControlWindow(FLOW_WINDOW_BYTES)
+            .permitKeepAliveTime(nanos(limits.calls().pingMinTime()), TimeUnit.NANOSECONDS)
+            .permitKeepAliveWithoutCalls(false)
+            .withOption(ChannelOption.SO_BACKLOG, BACKLOG);
+    if (!limits.calls().pingInterval().isZero() && !limits.calls().pingTimeout().isZero()) {
+      builder
+          .keepAliveTime(nanos(limits.calls().pingInterval()), TimeUnit.NANOSECONDS)
+          .keepAliveTimeout(nanos(limits.calls().pingTimeout()), TimeUnit.NANOSECONDS);
+    }
+    if (listener.address() instanceof UnixDomainSocketAddress) {
+      // gRPC wants it of every socket, and Netty warns at each connection that can't have it.
+      builder.withChildOption(ChannelOption.SO_KEEPALIVE, null);
+    }
+    if (limits.reusePort() && place.channel() == EpollServerSocketChannel.class) {
+      builder.withOption(EpollChannelOption.SO_REUSEPORT, true);
+    }
+    Server server = builder.build();
+    try {
+      server.start();
+    } catch (IOException e) {
+      throw StartFailure.cannotListen(listener.name(), e);
+    }
+    servers.add(server);
+  }
+
+  public boolean isShortOfMemory() {
+    return held.isShort();
+  }
+
+  private static long nanos(Duration duration) {
+    return duration.toNanos();
+  }
+
+  /// Stops accepting, lets open calls end until the deadline, then closes.
+  public void close(long deadlineMillis) {
+    List<Server> open;
+    synchronized (this) {
+      open = List.copyOf(servers);
+      servers.clear();
+    }
+    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(deadlineMillis);
+    // First HTTP/1.1: gRPC's servers close connections that are not theirs at once.
+    talks.drain();
+    http1.drain(Math.min(deadlineMillis, HTTP_DRAIN_MILLIS));
+    open.forEach(Server::shutdown);
+    for (Server server : open) {
+      terminate(server, deadline);
+    }
+  }
+
+  private static void terminate(Server server, long deadline) {
+    try {
+      if (!server.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+        server.shutdownNow();
+        server.awaitTermination(1, TimeUnit.SECONDS);
+      }
+    } catch (InterruptedException _) {
+      server.shutdownNow();
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,28 @@
+package io.kvorum.node.runtime.port;
+
+import io.kvorum.node.net.tls.CommonName;
+import io.kvorum.node.runtime.http.HttpCall;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.AttributeKey;
+
+/// Who is at the other end of a connection, found out once.
+final class RemoteClient {
+
+  private static final AttributeKey<HttpCall.Client> CLIENT =
+      AttributeKey.valueOf(RemoteClient.class, "client");
+
+  private RemoteClient() {}
+
+  static HttpCall.Client of(ChannelHandlerContext ctx) {
+    var kept = ctx.channel().attr(CLIENT);
+    HttpCall.Client client = kept.get();
+    if (client == null) {
+      SslHandler tls = ctx.pipeline().get(SslHandler.class);
+      String commonName = tls == null ? "" : CommonName.of(tls.engine().getSession());
+      client = new HttpCall.Client(ctx.channel().remoteAddress(), tls != null, commonName);
+      kept.set(client);
+    }
+    return client;
+  }
+}

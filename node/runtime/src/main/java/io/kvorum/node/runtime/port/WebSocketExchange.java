@@ -1,0 +1,174 @@
+package io.kvorum.node.runtime.port;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.node.runtime.http.HttpAnswer;
+import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.http.HttpReply;
+import io.kvorum.node.runtime.http.HttpRequestHandler;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.EmptyHttpHeaders;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
+import io.netty.handler.codec.http.websocketx.WebSocketFrame;
+import io.netty.handler.codec.http.websocketx.WebSocketServerHandshaker13;
+import io.netty.util.concurrent.EventExecutor;
+import java.util.Arrays;
+
+/// A call of the JSON gateway by WebSocket, as etcd takes it: what the client sends is the body of
+/// a request, and each line of its answer is a message to it. So a client that watches can add
+/// watches later.
+final class WebSocketExchange implements HttpReply {
+
+  /// A frame is in memory whole before it is looked at.
+  private static final int MAX_FRAME_BYTES = 64 * 1024;
+
+  private static final String VERSION = "13";
+
+  /// By which clients name a token that cannot set headers.
+  private static final String PROTOCOL = "Bearer";
+
+  private final Http1Handler handler;
+  private final ChannelHandlerContext ctx;
+  private final HttpRequestHandler talk;
+  private boolean ended;
+
+  /// Agrees, and begins the call.
+  WebSocketExchange(
+      Http1Handler handler,
+      ChannelHandlerContext ctx,
+      HttpRequest request,
+      HttpPages.HandlerFactory handlerFactory) {
+    this.handler = handler;
+    this.ctx = ctx;
+    var _ =
+        new WebSocketServerHandshaker13("", PROTOCOL, false, MAX_FRAME_BYTES)
+            .handshake(
+                ctx,
+                new DefaultFullHttpRequest(
+                    request.protocolVersion(),
+                    request.method(),
+                    request.uri(),
+                    Unpooled.EMPTY_BUFFER,
+                    request.headers(),
+                    EmptyHttpHeaders.INSTANCE));
+    this.talk = handlerFactory.open(this);
+  }
+
+  static boolean isAskedFor(HttpRequest request) {
+    HttpHeaders headers = request.headers();
+    return request.method().equals(HttpMethod.GET)
+        && headers.containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.UPGRADE, true)
+        && headers.contains(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET, true)
+        && headers.contains(HttpHeaderNames.SEC_WEBSOCKET_KEY)
+        && headers.contains(HttpHeaderNames.SEC_WEBSOCKET_VERSION, VERSION, false);
+  }
+
+  // ---- From the client
+
+  void receive(Object message) {
+    switch (message) {
+      case CloseWebSocketFrame close -> {
+        gone();
+        finish(close.retain());
+      }
+      // One at a time: who sends many and reads no answer waits for itself.
+      case PingWebSocketFrame ping ->
+          ctx.writeAndFlush(new PongWebSocketFrame(ping.content().retain()))
+              .addListener(_ -> readMore());
+      case PongWebSocketFrame _ -> readMore();
+      case WebSocketFrame piece when !ended -> talk.piece(bytes(piece));
+      // The end of the request that has opened this.
+      case Object _ -> readMore();
+    }
+  }
+
+  /// With a line's end behind a whole message, so that nothing more of it is waited for.
+  private static byte[] bytes(WebSocketFrame piece) {
+    byte[] bytes = ByteBufUtil.getBytes(piece.content());
+    if (!piece.isFinalFragment()) {
+      return bytes;
+    }
+    byte[] line = Arrays.copyOf(bytes, bytes.length + 1);
+    line[bytes.length] = '\n';
+    return line;
+  }
+
+  void drain() {
+    if (!ended) {
+      talk.drain();
+    }
+  }
+
+  void gone() {
+    if (!ended) {
+      ended = true;
+      talk.gone();
+    }
+  }
+
+  // ---- From who answers
+
+  @Override
+  public EventExecutor loop() {
+    return ctx.executor();
+  }
+
+  @Override
+  public void readMore() {
+    handler.read(ctx);
+  }
+
+  @Override
+  public void bodyWithin(long millis) {
+    handler.bodyWithin(ctx, millis);
+  }
+
+  @Override
+  public void answer(HttpAnswer answer) {
+    write(answer.body(), () -> {});
+    end();
+  }
+
+  @Override
+  public void begin(HttpAnswer answer) {
+    // The client was told already that this is a WebSocket.
+  }
+
+  @Override
+  public void write(ByteString line, Runnable written) {
+    boolean whole = !line.isEmpty() && line.byteAt(line.size() - 1) == '\n';
+    ByteString text = whole ? line.substring(0, line.size() - 1) : line;
+    ctx.writeAndFlush(new TextWebSocketFrame(Http1Exchange.wrapped(text)))
+        .addListener(_ -> written.run());
+  }
+
+  @Override
+  public void end() {
+    if (!ended) {
+      ended = true;
+      finish(new CloseWebSocketFrame(WebSocketCloseStatus.NORMAL_CLOSURE));
+    }
+  }
+
+  private void finish(CloseWebSocketFrame close) {
+    ctx.writeAndFlush(close).addListener(ChannelFutureListener.CLOSE);
+  }
+
+  @Override
+  public void breakOff() {
+    ended = true;
+    var _ = ctx.close();
+  }
+}

@@ -1,0 +1,101 @@
+package io.kvorum.node.runtime.process;
+
+import io.kvorum.node.runtime.config.ExitCode;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandle;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The end of this process, which depends on nobody.
+///
+/// The JVM's own way out, `halt` included, runs the exit handlers of all native libraries.
+/// RocksDB's waits for its threads; one that is just about to call into the JVM waits for the JVM,
+/// and that for the handler: the process would stay for ever, with its ports and its data
+/// directory. So the kernel is asked directly. What must be on the disk is there before.
+public final class ProcessExit {
+
+  private static final Logger LOG = LoggerFactory.getLogger("node");
+
+  /// How long an end may take in which things are closed; below the thirty seconds that Kubernetes
+  /// gives a Pod.
+  private static final long CLOSING_NANOS = TimeUnit.SECONDS.toNanos(25);
+
+  /// How long somebody may take who reads the log.
+  private static final long LAST_WORDS_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /// Set for a JVM that writes a start-up cache, which it does on its own way out. It still looks
+  /// the function up, so that the cache knows how.
+  private static final String JVM_ENDS = "kvorum.jvm-ends";
+
+  /// A process that a signal ends exits with this plus the signal's number.
+  private static final int SIGNAL_BASE = 128;
+
+  private ProcessExit() {}
+
+  /// Ends the process at once, with the exit code of a signal.
+  public static void bySignal(int signal) {
+    now(SIGNAL_BASE + signal);
+  }
+
+  /// Bounds the graceful stop that a first signal asks for. A second signal stops at once.
+  public static void onStopSignal(boolean first, int signal) {
+    if (!first) {
+      now(SIGNAL_BASE + signal, "asked to stop again: stopping at once");
+    }
+    atLatest(ExitCode.FATAL);
+  }
+
+  /// Ends the process at once.
+  public static void now(int code) {
+    System.out.flush();
+    System.err.flush();
+    exit(code);
+  }
+
+  @SuppressWarnings("restricted") // The launcher lets this program call native code.
+  private static void exit(int code) {
+    try {
+      Linker linker = Linker.nativeLinker();
+      MethodHandle exit =
+          linker.downcallHandle(
+              linker.defaultLookup().findOrThrow("_exit"),
+              FunctionDescriptor.ofVoid(ValueLayout.JAVA_INT));
+      if (!Boolean.getBoolean(JVM_ENDS)) {
+        exit.invokeExact(code);
+      }
+    } catch (Throwable unavailable) {
+      // No such function, or no memory left to find it: the JVM's way is what remains.
+      LOG.warn("the JVM ends this process", unavailable);
+    }
+    Runtime.getRuntime().halt(code);
+  }
+
+  /// Ends the process once it has said why, or can't.
+  static void now(int code, String why) {
+    in(LAST_WORDS_NANOS, () -> exit(code));
+    LOG.warn(why);
+    now(code);
+  }
+
+  /// Ends the process with this code unless it has ended by itself in time.
+  public static void atLatest(ExitCode code) {
+    in(CLOSING_NANOS, () -> now(code.code(), "the stop took too long: stopping at once"));
+  }
+
+  private static void in(long nanos, Runnable end) {
+    long deadline = System.nanoTime() + nanos;
+    Thread.ofPlatform()
+        .daemon()
+        .name("stop-watch")
+        .start(() -> {
+          while (System.nanoTime() - deadline < 0) {
+            LockSupport.parkNanos(deadline - System.nanoTime());
+          }
+          end.run();
+        });
+  }
+}

@@ -1,0 +1,66 @@
+package io.kvorum.node.runtime.process;
+
+import java.lang.reflect.Proxy;
+import java.util.function.IntConsumer;
+import org.slf4j.LoggerFactory;
+
+/// The signals that ask a process to end.
+///
+/// A shutdown hook would not do: the JVM runs it with exit code 143, and a second signal is not
+/// heard any more. The JDK's interface for signals is in no supported module's API, so it is
+/// reached by name; where it is missing, the JVM's own behaviour stays.
+public final class Signals {
+
+  private static final int SIGHUP = 1;
+  private static final int SIGINT = 2;
+  private static final int SIGTERM = 15;
+
+  private Signals() {}
+
+  /// Hands every SIGTERM, SIGINT and SIGHUP to a listener, by its number. One that is ignored, as
+  /// SIGHUP is below `nohup`, stays so.
+  public static void listen(IntConsumer listener) {
+    handle("TERM", SIGTERM, listener);
+    handle("INT", SIGINT, listener);
+    handle("HUP", SIGHUP, listener);
+  }
+
+  /// Logs it as the reason to stop, in etcd's words.
+  public static void tell(int number) {
+    LoggerFactory.getLogger("node")
+        .atInfo()
+        .addKeyValue("signal", number == SIGINT ? "interrupt" : "terminated")
+        .log("received signal; shutting down");
+  }
+
+  private static void handle(String name, int number, IntConsumer listener) {
+    try {
+      Class<?> signal = Class.forName("sun.misc.Signal");
+      Class<?> handler = Class.forName("sun.misc.SignalHandler");
+      Object proxy =
+          Proxy.newProxyInstance(
+              Signals.class.getClassLoader(),
+              new Class<?>[] {handler},
+              (self, method, arguments) ->
+                  switch (method.getName()) {
+                    case "handle" -> {
+                      listener.accept(number);
+                      yield null;
+                    }
+                    case "hashCode" -> System.identityHashCode(self);
+                    case "equals" -> arguments != null && isSame(self, arguments[0]);
+                    case String _ -> name;
+                  });
+      signal
+          .getMethod("handle", signal, handler)
+          .invoke(null, signal.getConstructor(String.class).newInstance(name), proxy);
+    } catch (ReflectiveOperationException | RuntimeException _) {
+      // No such interface, or -Xrs: the signal ends the process the JVM's way.
+    }
+  }
+
+  @SuppressWarnings("ReferenceEquality") // The proxy's own equals would ask again.
+  private static boolean isSame(Object self, Object other) {
+    return self == other;
+  }
+}

@@ -1,0 +1,35 @@
+package io.kvorum.node.runtime.process;
+
+import io.kvorum.node.runtime.logging.UnixDatagram;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The process that started this one and waits until it serves: systemd, for a unit with
+/// `Type=notify`.
+public final class SystemdNotify {
+
+  private static final Logger LOG = LoggerFactory.getLogger("node");
+
+  /// The variable with the socket that it hears on.
+  private static final String SOCKET = "NOTIFY_SOCKET";
+
+  private static final byte[] READY = "READY=1".getBytes(StandardCharsets.US_ASCII);
+
+  private SystemdNotify() {}
+
+  /// Tells it that clients are served, if there is one.
+  public static void tellReady() {
+    String place = System.getenv(SOCKET);
+    if (place == null || place.isEmpty()) {
+      return;
+    }
+    try {
+      UnixDatagram.send(place, READY);
+      LOG.info("successfully notified init daemon");
+    } catch (IOException e) {
+      LOG.warn("failed to notify init daemon at {}: {}", place, e.getMessage());
+    }
+  }
+}

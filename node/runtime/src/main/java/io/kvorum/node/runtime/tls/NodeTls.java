@@ -1,0 +1,103 @@
+package io.kvorum.node.runtime.tls;
+
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.TlsFiles;
+import io.kvorum.node.runtime.config.Url;
+import io.netty.handler.ssl.SslContext;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// TLS of a process: towards clients, and towards peers. Files are read and checked when the
+/// process starts, so that a mistake in them is a line at the start and not a failing handshake.
+public final class NodeTls {
+
+  private final @Nullable ServerTls clients;
+  private final Optional<PeerTls> peers;
+
+  private NodeTls(@Nullable ServerTls clients, Optional<PeerTls> peers) {
+    this.clients = clients;
+    this.peers = peers;
+  }
+
+  public static NodeTls load(NodeConfig config) {
+    TlsFiles client = withOwnPair(config.clientTls(), config, "client", clientHosts(config));
+    var clientPlane = new TlsContextFactory("--", client);
+    return new NodeTls(
+        client.canListen() ? accepting(client, clientPlane, clientPlane::acceptingClients) : null,
+        peers(withOwnPair(config.peerTls(), config, "peer", peerHosts(config))));
+  }
+
+  /// For the listeners of a process that is no member; null when there is no certificate to show.
+  ///
+  /// @param folder where it keeps a pair that it makes itself
+  /// @param hosts names and addresses of that pair
+  public static @Nullable ServerTls listening(TlsFiles files, Path folder, List<String> hosts) {
+    TlsFiles client = files.isSelfSigned() ? SelfSigned.within(folder, files, hosts) : files;
+    var plane = new TlsContextFactory("--", client);
+    return client.canListen() ? accepting(client, plane, plane::acceptingClients) : null;
+  }
+
+  /// Certificates that the member makes itself stand where etcd puts them.
+  private static TlsFiles withOwnPair(
+      TlsFiles files, NodeConfig config, String plane, List<String> hosts) {
+    Path folder = config.dataDirectory().resolve("fixtures").resolve(plane);
+    return files.isSelfSigned() ? SelfSigned.within(folder, files, hosts) : files;
+  }
+
+  private static List<String> clientHosts(NodeConfig config) {
+    return hosts(config.listen().clientUrls(), config.cluster().advertiseClientUrls());
+  }
+
+  private static List<String> peerHosts(NodeConfig config) {
+    return hosts(config.listen().peerUrls(), config.cluster().advertisePeerUrls());
+  }
+
+  private static List<String> hosts(List<Url> listened, List<Url> advertised) {
+    return Stream.concat(listened.stream(), advertised.stream())
+        .map(Url::host)
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  /// For listeners of clients; null when there is no certificate to show.
+  public @Nullable ServerTls clients() {
+    return clients;
+  }
+
+  /// For links between members; empty when no file names a certificate or an authority.
+  public Optional<PeerTls> peers() {
+    return peers;
+  }
+
+  private static Optional<PeerTls> peers(TlsFiles files) {
+    if (!files.canListen() && files.authorities().isEmpty()) {
+      return Optional.empty();
+    }
+    var plane = new TlsContextFactory("--peer-", files);
+    ServerTls accepting = files.canListen() ? accepting(files, plane, plane::acceptingPeers) : null;
+    return Optional.of(
+        new PeerTls(
+            Optional.ofNullable(accepting), new TlsReloader(files(files), plane::dialling)));
+  }
+
+  private static ServerTls accepting(
+      TlsFiles files, TlsContextFactory plane, Supplier<SslContext> contexts) {
+    return new ServerTls(
+        new TlsReloader(files(files), contexts), plane.rules(), files.requireClientCertificate());
+  }
+
+  private static List<String> files(TlsFiles files) {
+    return List.of(
+        files.certificate(),
+        files.key(),
+        files.dialCertificate(),
+        files.dialKey(),
+        files.authorities(),
+        files.revocations());
+  }
+}

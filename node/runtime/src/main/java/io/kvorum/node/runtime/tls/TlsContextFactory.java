@@ -1,0 +1,186 @@
+package io.kvorum.node.runtime.tls;
+
+import io.kvorum.node.net.tls.CertificateRules;
+import io.kvorum.node.net.tls.PemFile;
+import io.kvorum.node.net.tls.Trust;
+import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.runtime.config.TlsFiles;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolNames;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// TLS on one plane, made from its files.
+final class TlsContextFactory {
+
+  /// The server's order decides. HTTP/2 serves everybody who offers it, and gRPC clients behind
+  /// proxies need it that offer HTTP/1.1 as well.
+  private static final List<String> CLIENT_PORT =
+      List.of(ApplicationProtocolNames.HTTP_2, ApplicationProtocolNames.HTTP_1_1);
+
+  private static final List<String> GRPC_ONLY = List.of(ApplicationProtocolNames.HTTP_2);
+
+  private static final Logger LOG = LoggerFactory.getLogger(TlsContextFactory.class);
+
+  private final String flagPrefix;
+  private final TlsFiles files;
+
+  /// @param flagPrefix what the names of this plane's flags begin with: `--` or `--peer-`
+  TlsContextFactory(String flagPrefix, TlsFiles files) {
+    this.flagPrefix = flagPrefix;
+    this.files = files;
+  }
+
+  /// A context for a port that serves HTTP beside gRPC.
+  SslContext acceptingClients() {
+    return accepting(CLIENT_PORT);
+  }
+
+  /// A context for a port that serves gRPC alone.
+  SslContext acceptingPeers() {
+    return accepting(GRPC_ONLY);
+  }
+
+  /// What is asked of those who connect.
+  CertificateRules rules() {
+    return new CertificateRules(
+        files.revocations(), files.allowedCommonNames(), files.allowedHostnames());
+  }
+
+  /// A context for dialling.
+  SslContext dialling() {
+    SslContextBuilder builder = SslContextBuilder.forClient();
+    boolean own = !files.dialCertificate().isEmpty();
+    if (own || files.canListen()) {
+      KeyPairFiles pair = own ? dialPair() : listenPair();
+      builder.keyManager(pair.key(), pair.chain());
+    }
+    boolean nobodyToTrust = files.isSelfSigned() && files.authorities().isEmpty();
+    return build(
+        builder,
+        GRPC_ONLY,
+        nobodyToTrust
+            ? Trust.inEverybody(rules()::check)
+            : Trust.in(authorities(), rules()::check));
+  }
+
+  private SslContext accepting(List<String> protocols) {
+    KeyPairFiles pair = listenPair();
+    return build(
+        SslContextBuilder.forServer(pair.key(), pair.chain())
+            .clientAuth(files.requireClientCertificate() ? ClientAuth.REQUIRE : ClientAuth.NONE),
+        protocols,
+        Trust.in(files.requireClientCertificate() ? authorities() : List.of(), rules()::check));
+  }
+
+  private KeyPairFiles listenPair() {
+    return KeyPairFiles.read(
+        flagPrefix + "cert-file", files.certificate(), flagPrefix + "key-file", files.key());
+  }
+
+  private KeyPairFiles dialPair() {
+    return KeyPairFiles.read(
+        flagPrefix + "client-cert-file",
+        files.dialCertificate(),
+        flagPrefix + "client-key-file",
+        files.dialKey());
+  }
+
+  private SslContext build(SslContextBuilder builder, List<String> protocols, Trust trust) {
+    NettyTls.load();
+    try {
+      return builder
+          .sslProvider(SslProvider.JDK)
+          .trustManager(trust)
+          .protocols(versions())
+          .ciphers(cipherSuites())
+          .applicationProtocolConfig(
+              new ApplicationProtocolConfig(
+                  Protocol.ALPN,
+                  SelectorFailureBehavior.NO_ADVERTISE,
+                  SelectedListenerFailureBehavior.ACCEPT,
+                  protocols))
+          .build();
+    } catch (SSLException | IllegalArgumentException e) {
+      throw StartFailure.configuration(
+          "cannot set up TLS from "
+              + flagPrefix
+              + "cert-file, "
+              + flagPrefix
+              + "key-file and "
+              + "--cipher-suites: "
+              + e.getMessage());
+    }
+  }
+
+  private List<String> versions() {
+    var versions = new ArrayList<String>();
+    if (files.minVersion().equals("TLS1.2")) {
+      versions.add("TLSv1.2");
+    }
+    if (!files.maxVersion().equals("TLS1.2")) {
+      versions.add("TLSv1.3");
+    }
+    return versions;
+  }
+
+  /// The chosen suites, and those of TLS 1.3, which cannot be chosen; null means the JVM's. Guides
+  /// name some that the JVM has no more: they are left out.
+  private @Nullable Iterable<String> cipherSuites() {
+    if (files.cipherSuites().isEmpty()) {
+      return null;
+    }
+    List<String> known = supportedSuites();
+    var suites =
+        new ArrayList<>(files.cipherSuites().stream().map(TlsContextFactory::fullName).toList());
+    List<String> unknown = suites.stream().filter(suite -> !known.contains(suite)).toList();
+    suites.removeAll(unknown);
+    if (suites.isEmpty()) {
+      throw StartFailure.configuration(
+          "--cipher-suites=%s names no cipher suite of this JVM"
+              .formatted(String.join(",", unknown)));
+    }
+    if (!unknown.isEmpty()) {
+      LOG.warn("--cipher-suites: this JVM does not have {}; left out", unknown);
+    }
+    suites.addAll(
+        List.of(
+            "TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"));
+    return suites;
+  }
+
+  /// Go knows two suites by a shorter name as well.
+  private static String fullName(String suite) {
+    return suite.endsWith("_CHACHA20_POLY1305") ? suite + "_SHA256" : suite;
+  }
+
+  private static List<String> supportedSuites() {
+    try {
+      return List.of(SSLContext.getDefault().getSupportedSSLParameters().getCipherSuites());
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("every JDK has TLS", e);
+    }
+  }
+
+  private List<X509Certificate> authorities() {
+    return files.authorities().isEmpty()
+        ? Trust.machineAuthorities()
+        : PemFile.read(
+                flagPrefix + "trusted-ca-file", files.authorities(), StartFailure::configuration)
+            .certificates();
+  }
+}

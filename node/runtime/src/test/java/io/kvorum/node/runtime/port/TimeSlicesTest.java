@@ -1,0 +1,71 @@
+package io.kvorum.node.runtime.port;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+/// How long a connection has its event loop, by a clock that moves with each byte.
+final class TimeSlicesTest {
+
+  private static final int SENT_BYTES = 1 << 20;
+
+  private final AtomicLong clock = new AtomicLong();
+  private long read;
+
+  private EmbeddedChannel connection(long nanosPerByte) {
+    return new EmbeddedChannel(
+        new TimeSlices(clock::get),
+        new ChannelInboundHandlerAdapter() {
+          @Override
+          public void channelRead(ChannelHandlerContext ctx, Object message) {
+            var bytes = (ByteBuf) message;
+            read += bytes.readableBytes();
+            clock.addAndGet(nanosPerByte * bytes.readableBytes());
+            bytes.release();
+          }
+        });
+  }
+
+  @Test
+  void dearBytes_waitForTheNextTurn_andNothingIsLost() {
+    long nanosPerByte = 1_000;
+    EmbeddedChannel connection = connection(nanosPerByte);
+    var _ = connection.writeOneInbound(Unpooled.wrappedBuffer(new byte[SENT_BYTES]));
+    long longest = clock.get();
+    assertThat(connection.config().isAutoRead()).as("more is read").isFalse();
+    while (read < SENT_BYTES) {
+      long before = clock.get();
+      connection.runScheduledPendingTasks();
+      assertThat(clock.get()).isGreaterThan(before);
+      longest = read > SENT_BYTES / 2 ? Math.max(longest, clock.get() - before) : 0;
+    }
+    assertThat(longest)
+        .isLessThanOrEqualTo(TimeSlices.TURN_NANOS + TimeSlices.MIN_PIECE_BYTES * 4 * nanosPerByte);
+    assertThat(connection.config().isAutoRead()).isTrue();
+  }
+
+  @Test
+  void cheapBytes_areReadAtOnce() {
+    EmbeddedChannel connection = connection(0);
+    var _ = connection.writeOneInbound(Unpooled.wrappedBuffer(new byte[SENT_BYTES]));
+    assertThat(read).isEqualTo(SENT_BYTES);
+    assertThat(connection.config().isAutoRead()).isTrue();
+  }
+
+  @Test
+  void whatAClientSent_isForgottenWhenItHasLeft() {
+    EmbeddedChannel connection = connection(1_000);
+    ByteBuf sent = Unpooled.wrappedBuffer(new byte[SENT_BYTES]);
+    var _ = connection.writeOneInbound(sent);
+    var _ = connection.close();
+    connection.runScheduledPendingTasks();
+    assertThat(read).isLessThan(SENT_BYTES);
+    assertThat(sent.refCnt()).isZero();
+  }
+}

@@ -1,0 +1,81 @@
+package io.kvorum.node.server;
+
+import io.kvorum.node.runtime.config.ConfigNotice;
+import io.kvorum.node.runtime.config.ExitCode;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.NodeConfigReader;
+import io.kvorum.node.runtime.config.NodeConfigReader.Request;
+import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.runtime.logging.Logs;
+import io.kvorum.node.runtime.process.ProcessExit;
+import io.kvorum.node.runtime.process.Signals;
+import io.kvorum.node.server.member.Member;
+import io.kvorum.node.server.peer.ClusterProbe;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketException;
+import java.util.List;
+import java.util.Map;
+
+/// The process around a run: command line, signals, and the exit code.
+final class NodeLauncher {
+
+  /// Port 9 of a documentation address: connecting a datagram socket sends nothing, it only asks
+  /// the routing table.
+  private static final InetSocketAddress ANYWHERE =
+      new InetSocketAddress(InetAddress.ofLiteral("192.0.2.1"), 9);
+
+  private final Member.Start start;
+  private final ClusterProbe probe;
+
+  NodeLauncher(Member.Start start, ClusterProbe probe) {
+    this.start = start;
+    this.probe = probe;
+  }
+
+  /// Does what the command line asks for; the returned code is the process's.
+  ExitCode run(List<String> arguments, Map<String, String> environment) {
+    try {
+      return switch (NodeConfigReader.read(arguments, environment, NodeLauncher::defaultRoute)) {
+        case Request.Print(String text) -> {
+          System.out.print(text);
+          yield ExitCode.GRACEFUL;
+        }
+        case Request.Run(NodeConfig config, List<ConfigNotice> notices) -> run(config, notices);
+      };
+    } catch (StartFailure e) {
+      System.err.println("kvorum node: " + e.getMessage());
+      if (e.exitCode() == ExitCode.UNKNOWN_FLAG) {
+        System.err.println("Usage: kvorum node [flags]; kvorum node --help lists them");
+      }
+      return e.exitCode();
+    }
+  }
+
+  private ExitCode run(NodeConfig config, List<ConfigNotice> notices) {
+    Logs.configure(config.logging());
+    var node = new Node(config, start, probe);
+    Signals.listen(signal -> onSignal(node, signal));
+    Thread.setDefaultUncaughtExceptionHandler((_, failure) -> node.fail(failure));
+    return node.run(notices);
+  }
+
+  private static void onSignal(Node node, int signal) {
+    ProcessExit.onStopSignal(node.stop(signal), signal);
+    if (node.isStarting()) {
+      Signals.tell(signal);
+      ProcessExit.now(ExitCode.GRACEFUL.code());
+    }
+  }
+
+  private static String defaultRoute() {
+    try (var socket = new DatagramSocket()) {
+      socket.connect(ANYWHERE);
+      InetAddress local = socket.getLocalAddress();
+      return local.isAnyLocalAddress() || local.isLoopbackAddress() ? "" : local.getHostAddress();
+    } catch (SocketException | java.io.UncheckedIOException _) {
+      return "";
+    }
+  }
+}

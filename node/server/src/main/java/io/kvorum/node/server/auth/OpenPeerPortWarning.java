@@ -1,0 +1,37 @@
+package io.kvorum.node.server.auth;
+
+import io.kvorum.node.core.kv.Applied;
+import io.kvorum.node.core.kv.View;
+import io.kvorum.node.server.stage.StateObserver;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Warns, at the start and whenever auth is enabled, that users' rights protect nothing from
+/// whoever reaches the peer port: it asks nobody for a certificate.
+public final class OpenPeerPortWarning implements StateObserver {
+  private static final Logger LOG = LoggerFactory.getLogger("security");
+
+  private boolean enabled;
+
+  @Override
+  public void applied(Applied applied) {
+    look(applied.view());
+  }
+
+  @Override
+  public void restored(View view) {
+    look(view);
+  }
+
+  private void look(View view) {
+    boolean now = view.accounts().enabled();
+    if (now && !enabled) {
+      LOG.warn(
+          "authentication is enabled, but whoever reaches the peer port can do all that root can:"
+              + " it takes members without certificates; set --peer-cert-file, --peer-key-file,"
+              + " --peer-trusted-ca-file and --peer-client-cert-auth, or let nobody but members"
+              + " reach it");
+    }
+    enabled = now;
+  }
+}

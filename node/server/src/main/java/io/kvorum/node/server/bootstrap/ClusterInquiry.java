@@ -1,0 +1,157 @@
+package io.kvorum.node.server.bootstrap;
+
+import io.kvorum.node.runtime.config.ExitCode;
+import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.server.peer.ClusterProbe.Answer;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/// Asks the other members of an initial cluster who the cluster is: all at once, each again and
+/// again, until enough is known.
+///
+/// Silence proves nothing: it may be that of a slow machine that knows this member. So silent
+/// members are waited for, but not long once the others agree: when somebody knows the cluster, or
+/// when a majority is only about to found it, those who have not answered get a moment to object.
+final class ClusterInquiry {
+  /// How long a first attempt may take, and a later one at most: a connection that leads nowhere is
+  /// given up soon, and a slow machine gets its time all the same. The first attempt also loads
+  /// gRPC and TLS, which takes up to a second.
+  private static final long FIRST_ATTEMPT_MILLIS = 1_500;
+
+  private static final long LAST_ATTEMPT_MILLIS = 4_000;
+
+  private static final Duration PAUSE = Duration.ofMillis(200);
+
+  private final Bootstrap.Peers peers;
+  private final Map<String, List<Url>> others;
+  private final Purpose purpose;
+
+  private final BlockingQueue<Reply> replies = new LinkedBlockingQueue<>();
+  private final Map<String, Answer> latest = new TreeMap<>();
+  private volatile boolean over;
+
+  /// How long others are waited for.
+  ///
+  /// @param silence as long as nothing is known
+  /// @param objections once the others agree
+  record Patience(Duration silence, Duration objections) {
+    /// Longer than a slow machine takes for its first call, and than one that lives takes for any.
+    static final Patience USUAL = new Patience(Duration.ofSeconds(10), Duration.ofSeconds(2));
+  }
+
+  /// What the answers are for.
+  sealed interface Purpose {
+    /// To found this cluster, unless it exists.
+    record Found(long clusterId) implements Purpose {}
+
+    /// To find the cluster, which exists.
+    record Find() implements Purpose {}
+  }
+
+  private record Reply(String name, Answer answer) {}
+
+  /// What the other members said.
+  ///
+  /// @param attempts what was tried in vain
+  record Findings(List<Answer.Known> known, List<String> attempts) {}
+
+  ClusterInquiry(Bootstrap.Peers peers, InitialCluster cluster, String self, Purpose purpose) {
+    this.peers = peers;
+    this.others = new TreeMap<>(cluster.members());
+    this.others.remove(self);
+    this.purpose = purpose;
+  }
+
+  /// Asks until enough is known, or patience ends.
+  Findings make(Patience patience) {
+    others.forEach((name, urls) ->
+        Thread.ofVirtual().name("ask-" + name).start(() -> ask(name, Bootstrap.uris(urls))));
+    try {
+      listen(patience);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new StartFailure(ExitCode.FATAL, "interrupted while asking the peers", e);
+    } finally {
+      over = true;
+    }
+    return findings();
+  }
+
+  private void ask(String name, List<URI> urls) {
+    long attemptMillis = FIRST_ATTEMPT_MILLIS;
+    while (!over) {
+      Answer answer = peers.ask(urls, attemptMillis);
+      replies.add(new Reply(name, answer));
+      if (answer instanceof Answer.Known) {
+        return;
+      }
+      attemptMillis = Math.min(2 * attemptMillis, LAST_ATTEMPT_MILLIS);
+      LockSupport.parkNanos(PAUSE.toNanos());
+    }
+  }
+
+  private void listen(Patience patience) throws InterruptedException {
+    long begun = System.nanoTime();
+    long limit = Long.MAX_VALUE;
+    while (!hasEverybodySpoken()) {
+      Reply reply = replies.poll(limit - (System.nanoTime() - begun), TimeUnit.NANOSECONDS);
+      if (reply == null) {
+        return;
+      }
+      latest.put(reply.name(), reply.answer());
+      if (doOthersAgree()) {
+        limit = Math.min(limit, System.nanoTime() - begun + patience.objections().toNanos());
+      } else if (latest.size() == others.size()) {
+        // Not before everybody was asked once, however short the patience is.
+        limit = patience.silence().toNanos();
+      }
+    }
+  }
+
+  /// Whether there is no use in asking anybody again.
+  private boolean hasEverybodySpoken() {
+    boolean founds = purpose instanceof Purpose.Found;
+    return latest.size() == others.size()
+        && (founds || others.isEmpty() || isKnown())
+        && latest.values().stream()
+            .allMatch(answer ->
+                switch (answer) {
+                  case Answer.Known _ -> true;
+                  case Answer.Founding _ -> founds;
+                  case Answer.Silent(_, boolean nobodyListens) -> nobodyListens;
+                });
+  }
+
+  private boolean isKnown() {
+    return latest.values().stream().anyMatch(Answer.Known.class::isInstance);
+  }
+
+  private boolean doOthersAgree() {
+    return isKnown()
+        || (purpose instanceof Purpose.Found(long clusterId)
+            && 1 + latest.values().stream().filter(new Answer.Founding(clusterId)::equals).count()
+                > (others.size() + 1) / 2);
+  }
+
+  private Findings findings() {
+    var known = new ArrayList<Answer.Known>();
+    var attempts = new ArrayList<String>();
+    latest.forEach((name, answer) -> {
+      switch (answer) {
+        case Answer.Known found -> known.add(found);
+        case Answer.Founding _ -> attempts.add(name + " is about to found a cluster");
+        case Answer.Silent(List<String> tried, _) -> attempts.addAll(tried);
+      }
+    });
+    return new Findings(known, attempts);
+  }
+}

@@ -1,0 +1,18 @@
+package io.kvorum.node.server.discovery;
+
+import io.kvorum.node.runtime.config.Url;
+import java.util.List;
+
+/// A member that looks for the others.
+///
+/// @param id in hexadecimal
+public record DiscoveredMember(String id, String name, List<Url> peerUrls) {
+  public DiscoveredMember {
+    peerUrls = List.copyOf(peerUrls);
+  }
+
+  /// How it registers: `name=peerURL`, for each of its URLs, joined by commas.
+  public String value() {
+    return String.join(",", peerUrls.stream().map(url -> name + "=" + url.text()).toList());
+  }
+}

@@ -1,0 +1,142 @@
+package io.kvorum.node.server.front;
+
+import io.grpc.ServerServiceDefinition;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.runtime.http.HttpPages;
+import io.kvorum.node.runtime.port.ClientTimeouts;
+import io.kvorum.node.runtime.port.EventLoops;
+import io.kvorum.node.runtime.port.Listener;
+import io.kvorum.node.runtime.port.Ports;
+import io.kvorum.node.runtime.tls.ServerTls;
+import io.kvorum.node.server.gateway.JsonGateway;
+import io.kvorum.node.server.metrics.MemberMetrics;
+import io.kvorum.node.server.status.LocalStatus;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The member's face: client ports with gRPC and HTTP, ports with HTTP alone, and ports with health
+/// and metrics.
+///
+/// The metrics ports open as soon as the member runs; the client ports open when it has joined.
+public final class ClientPorts implements ClientFront {
+
+  private static final Logger LOG = LoggerFactory.getLogger("front");
+
+  private final NodeConfig config;
+  private final MemberMetrics metrics;
+  private final Ports ports;
+
+  /// @param tls absent: no listener of this front is secure
+  public ClientPorts(
+      NodeConfig config, EventLoops loops, MemberMetrics metrics, @Nullable ServerTls tls) {
+    this(config, loops, metrics, tls, ClientTimeouts.USUAL);
+  }
+
+  ClientPorts(
+      NodeConfig config,
+      EventLoops loops,
+      MemberMetrics metrics,
+      @Nullable ServerTls tls,
+      ClientTimeouts patience) {
+    this.config = config;
+    this.metrics = metrics;
+    this.ports =
+        new Ports(
+            loops,
+            metrics.grpc(),
+            tls,
+            new Ports.Limits(maxMessageBytes(), config.calls(), config.listen().reusePort()),
+            patience);
+  }
+
+  /// Fails early, before the member joins anything, when a port is taken that it will need: those
+  /// for clients, for metrics and for other members.
+  public void requirePortsFree() {
+    NodeConfig.Listen listen = config.listen();
+    List<Url> urls =
+        Stream.of(
+                listen.clientUrls(),
+                listen.clientHttpUrls(),
+                listen.metricsUrls(),
+                listen.peerUrls())
+            .flatMap(List::stream)
+            .toList();
+    for (Listener listener : listen.reusePort() ? List.<Listener>of() : Listener.of(urls)) {
+      try {
+        listener.requireFree();
+      } catch (IOException e) {
+        throw StartFailure.cannotListen(listener.name(), e);
+      }
+    }
+  }
+
+  /// Opens the ports of `--listen-metrics-urls`.
+  public synchronized void openMetrics(LocalStatus status) {
+    metrics.observe(status);
+    HttpPages pages = new MemberPages(status, metrics, metrics, new MemberPages.Scope.Metrics());
+    listen(config.listen().metricsUrls(), new Ports.Content(List.of(), pages));
+  }
+
+  @Override
+  public synchronized void open(
+      List<ServerServiceDefinition> services, HttpPages v2, LocalStatus status) {
+    metrics.observe(status);
+    metrics.grpc().register(services);
+    JsonGateway gateway =
+        config.http().gateway()
+            ? new JsonGateway(services, metrics.grpc(), maxMessageBytes())
+            : null;
+    HttpPages pages =
+        new MemberPages(
+            status,
+            metrics,
+            metrics,
+            new MemberPages.Scope.Clients(
+                config.http().hosts(),
+                new CorsOrigins(config.http().origins()),
+                gateway,
+                config.http().v2() ? v2 : null));
+    boolean apart = !config.listen().clientHttpUrls().isEmpty();
+    listen(config.listen().clientUrls(), new Ports.Content(services, apart ? null : pages));
+    listen(config.listen().clientHttpUrls(), new Ports.Content(List.of(), pages));
+    Stream.of(config.listen().clientUrls(), config.listen().clientHttpUrls())
+        .flatMap(List::stream)
+        .distinct()
+        .forEach(ClientPorts::tellServing);
+  }
+
+  /// In etcd's words: many tools wait for them.
+  private static void tellServing(Url url) {
+    LOG.info("ready to serve client requests");
+    LOG.atInfo()
+        .addKeyValue("address", url.address())
+        .log(
+            url.secure()
+                ? "serving client traffic securely"
+                : "serving client traffic insecurely; this is strongly discouraged!");
+  }
+
+  @Override
+  public void close(long deadlineMillis) {
+    ports.close(deadlineMillis);
+  }
+
+  @Override
+  public boolean isShortOfMemory() {
+    return ports.isShortOfMemory();
+  }
+
+  private int maxMessageBytes() {
+    return config.limits().maxRequestBytes() + Ports.GRPC_OVERHEAD_BYTES;
+  }
+
+  private void listen(List<Url> urls, Ports.Content content) {
+    Listener.of(urls).forEach(listener -> ports.listen(listener, content));
+  }
+}

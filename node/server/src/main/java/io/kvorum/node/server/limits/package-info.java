@@ -1,5 +1,0 @@
-/// What the machine lets this process have, and how it is shared out.
-@NullMarked
-package io.kvorum.node.server.limits;
-
-import org.jspecify.annotations.NullMarked;

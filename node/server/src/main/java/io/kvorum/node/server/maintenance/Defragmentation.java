@@ -1,0 +1,76 @@
+package io.kvorum.node.server.maintenance;
+
+import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.server.api.UnaryCall;
+import io.kvorum.node.server.status.MemberCounters;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Rewrites the state's files when somebody asks, one time after the other, on a thread of its own.
+/// Who asks while one runs waits for the next one, together with all others that wait.
+public final class Defragmentation {
+  private static final Logger LOG = LoggerFactory.getLogger(Defragmentation.class);
+
+  private static final int MAX_WAITING = 1_000;
+
+  private final Runnable defragment;
+  private final MemberCounters counters;
+  private final List<UnaryCall<?>> waiting = new ArrayList<>();
+  private boolean running;
+
+  /// @param defragment returns when all files have been written anew
+  public Defragmentation(Runnable defragment, MemberCounters counters) {
+    this.defragment = defragment;
+    this.counters = counters;
+  }
+
+  /// Answers the call once a run that begins from now on has ended.
+  void request(UnaryCall<?> call) {
+    synchronized (this) {
+      if (waiting.size() < MAX_WAITING) {
+        waiting.add(call);
+        if (!running) {
+          running = true;
+          Thread.ofPlatform().name("defragment").daemon().start(this::run);
+        }
+        return;
+      }
+    }
+    call.fail(ApiError.TOO_MANY_REQUESTS);
+  }
+
+  private void run() {
+    for (List<UnaryCall<?>> calls = take(); !calls.isEmpty(); calls = take()) {
+      Answer answer = defragmented();
+      calls.forEach(call -> call.completeWith(answer));
+    }
+  }
+
+  private synchronized List<UnaryCall<?>> take() {
+    List<UnaryCall<?>> calls = List.copyOf(waiting);
+    waiting.clear();
+    running = !calls.isEmpty();
+    return calls;
+  }
+
+  /// A failing store has already told the member, which stops.
+  private Answer defragmented() {
+    counters.defragmenting.increment();
+    try {
+      LOG.info("defragmenting");
+      long began = System.nanoTime();
+      defragment.run();
+      counters.defragmentations.took(System.nanoTime() - began);
+      LOG.info("defragmented");
+      return new Answer.ReadReady();
+    } catch (RuntimeException failure) {
+      LOG.warn("the defragmentation ended early", failure);
+      return new Answer.Stopped();
+    } finally {
+      counters.defragmenting.decrement();
+    }
+  }
+}

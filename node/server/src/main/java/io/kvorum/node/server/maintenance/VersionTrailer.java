@@ -1,0 +1,39 @@
+package io.kvorum.node.server.maintenance;
+
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.util.function.IntSupplier;
+
+/// Tells the product's version to a caller who asks for it by the header `kvorum-version`, in a
+/// trailer of that name, and the cluster's feature level in `kvorum-feature-level`. The version in
+/// the answer of Status is that of etcd's API.
+public record VersionTrailer(String version, IntSupplier featureLevel)
+    implements ServerInterceptor {
+
+  private static final Metadata.Key<String> KEY =
+      Metadata.Key.of("kvorum-version", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<String> FEATURE_LEVEL =
+      Metadata.Key.of("kvorum-feature-level", Metadata.ASCII_STRING_MARSHALLER);
+
+  @Override
+  public <Q, S> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
+    if (!headers.containsKey(KEY)) {
+      return next.startCall(call, headers);
+    }
+    return next.startCall(
+        new SimpleForwardingServerCall<>(call) {
+          @Override
+          public void close(Status status, Metadata trailers) {
+            trailers.put(KEY, version);
+            trailers.put(FEATURE_LEVEL, Integer.toString(featureLevel.getAsInt()));
+            super.close(status, trailers);
+          }
+        },
+        headers);
+  }
+}

@@ -1,0 +1,71 @@
+package io.kvorum.node.server.member;
+
+import io.kvorum.node.runtime.limits.HeapGrowth;
+import io.kvorum.node.server.snapshot.StateHolder;
+import io.kvorum.node.server.stage.RaftStage;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/// Keeps the log short: tells Raft how far the state is durable, and has the state flushed when the
+/// log behind it has grown long. It looks after the heap as well.
+final class LogTrimmer {
+  private static final long INTERVAL_MILLIS = 1_000;
+
+  /// A restart applies this many entries in a few seconds.
+  private static final long MAX_UNFLUSHED_ENTRIES = 200_000;
+
+  private final StateHolder home;
+  private final RaftStage raftStage;
+  private final LongSupplier appliedIndex;
+  private final Consumer<Throwable> onFailure;
+  private final ScheduledExecutorService timer =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().name("housekeeping").daemon().factory());
+  private final HeapGrowth heap;
+  private long lastPersisted;
+  private long lastApplied;
+
+  LogTrimmer(
+      StateHolder home,
+      RaftStage raftStage,
+      LongSupplier appliedIndex,
+      HeapGrowth heap,
+      Consumer<Throwable> onFailure) {
+    this.home = home;
+    this.raftStage = raftStage;
+    this.appliedIndex = appliedIndex;
+    this.heap = heap;
+    this.onFailure = onFailure;
+  }
+
+  void start() {
+    var _ =
+        timer.scheduleWithFixedDelay(
+            this::look, INTERVAL_MILLIS, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private void look() {
+    try {
+      heap.look();
+      long persisted = home.persistedIndex();
+      long applied = appliedIndex.getAsLong();
+      if (persisted > lastPersisted || applied > lastApplied) {
+        lastPersisted = persisted;
+        lastApplied = applied;
+        raftStage.post(replica -> replica.flushed(persisted));
+      }
+      if (applied - persisted > MAX_UNFLUSHED_ENTRIES) {
+        home.requestFlush();
+      }
+    } catch (RuntimeException failure) {
+      onFailure.accept(failure);
+    }
+  }
+
+  void close() {
+    timer.shutdownNow();
+  }
+}

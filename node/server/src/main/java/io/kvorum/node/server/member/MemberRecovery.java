@@ -1,0 +1,95 @@
+package io.kvorum.node.server.member;
+
+import io.kvorum.node.core.kv.Kv;
+import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.log.Alignment;
+import io.kvorum.node.core.log.DamagedLogException;
+import io.kvorum.node.core.log.Log;
+import io.kvorum.node.core.log.LogIdentity;
+import io.kvorum.node.core.log.LogOptions;
+import io.kvorum.node.core.raft.HardState;
+import io.kvorum.node.core.raft.LogPosition;
+import io.kvorum.node.core.raft.Restored;
+import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.server.config.MemberConfig.Founding;
+import io.kvorum.node.server.snapshot.InitialState;
+import io.kvorum.node.server.snapshot.StateHolder;
+import io.kvorum.node.storage.log.DiskLog;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Brings state and log of a member to where it can go on from, whatever point an earlier life of
+/// it died at.
+///
+/// A cluster is founded as if its members had all restored the same snapshot at 1/1, which holds
+/// nothing but the members; each step of that can be done again. How log and state must fit is said
+/// by [Alignment].
+final class MemberRecovery {
+  private static final Logger LOG = LoggerFactory.getLogger(MemberRecovery.class);
+
+  private MemberRecovery() {}
+
+  /// What a member starts with.
+  record Recovered(DiskLog log, Restored restored, Cluster cluster, int featureLevel) {}
+
+  static Recovered recover(MemberConfig config, StateHolder home) {
+    Kv kv = home.current().kv();
+    if (config.founding() instanceof Founding.Found found && kv.appliedIndex() == 0) {
+      InitialState.found(kv, home.current().store(), found.members());
+    }
+    DiskLog log = openLog(config, kv);
+    try (View view = kv.view()) {
+      HardState hardState = alignLog(config, log.log(), home);
+      Cluster cluster = StateHolder.cluster(view);
+      if (config.founding() instanceof Founding.Resume(boolean alone) && alone) {
+        hardState =
+            new SingleMemberRecovery(config, log.log())
+                .claim(kv.appliedIndex(), cluster, hardState);
+      }
+      var restored =
+          new Restored(
+              hardState,
+              new LogPosition(kv.appliedTerm(), kv.appliedIndex()),
+              cluster.membership());
+      return new Recovered(log, restored, cluster, view.featureLevel());
+    } catch (RuntimeException | Error unusable) {
+      log.stopMaintenance();
+      throw unusable;
+    }
+  }
+
+  private static DiskLog openLog(MemberConfig config, Kv kv) {
+    var identity = new LogIdentity(config.identity().clusterId(), config.identity().memberId());
+    if (DiskLog.isIn(config.folders().log())) {
+      return DiskLog.open(config.folders().log(), LogOptions.DEFAULT, identity);
+    }
+    if (config.founding() instanceof Founding.Resume
+        || kv.appliedIndex() > InitialState.FOUNDED.index()) {
+      throw new DamagedLogException(config.folders().log().toString(), 0, "there is no log");
+    }
+    return DiskLog.create(
+        config.folders().log(),
+        LogOptions.DEFAULT,
+        identity,
+        new LogPosition(kv.appliedTerm(), kv.appliedIndex()));
+  }
+
+  private static HardState alignLog(MemberConfig config, Log log, StateHolder home) {
+    var found = log.recovered();
+    found
+        .tornTail()
+        .ifPresent(torn -> LOG.info("cut a torn tail of {} at {}", torn.path(), torn.offset()));
+    Kv kv = home.current().kv();
+    var applied = new LogPosition(kv.appliedTerm(), kv.appliedIndex());
+    Optional<LogPosition> installed = home.installedAt();
+    HardState hardState =
+        Alignment.align(log, config.folders().log().toString(), applied, installed.orElse(null));
+    if (installed.isPresent()) {
+      LOG.info("a snapshot at {} was installed; the log follows it", installed.get());
+      home.logFollows(installed.get());
+    }
+    return hardState;
+  }
+}

@@ -1,0 +1,90 @@
+package io.kvorum.node.server.member;
+
+import io.kvorum.node.core.log.Log;
+import io.kvorum.node.core.raft.Entry;
+import io.kvorum.node.core.raft.EntryType;
+import io.kvorum.node.core.raft.HardState;
+import io.kvorum.node.core.raft.LogPosition;
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.Departures;
+import io.kvorum.node.core.replica.MemberRecord;
+import io.kvorum.node.server.api.PeerUrls;
+import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.server.peer.ClusterProbe.Answer;
+import io.kvorum.node.server.peer.GrpcClusterProbe;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// A member that shall go on alone, with all that its log holds: what it does not know to be
+/// committed may have been acknowledged all the same.
+///
+/// While another member answers nothing is done. It would hear from this one that it was removed,
+/// and end for good with data that may be newer.
+final class SingleMemberRecovery {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SingleMemberRecovery.class);
+
+  /// How long one other member is waited for.
+  private static final long PATIENCE_MILLIS = 2_000;
+
+  /// Of the log, at a time.
+  private static final long READ_BYTES = 8 << 20;
+
+  private final MemberConfig config;
+  private final Log log;
+
+  SingleMemberRecovery(MemberConfig config, Log log) {
+    this.config = config;
+    this.log = log;
+  }
+
+  /// Writes what makes it the only one, and returns the hard state to start with.
+  ///
+  /// @param applied the last entry that the state holds, and the cluster is of
+  HardState claim(long applied, Cluster cluster, HardState before) {
+    var self = new MemberId(config.identity().memberId());
+    for (MemberRecord member : cluster.members().values()) {
+      if (!member.id().equals(self) && answers(member)) {
+        LOG.warn(
+            "--force-new-cluster has no effect: member {} answers at {}; stop it first, if this one"
+                + " shall go on without it",
+            member.id(),
+            member.peerUrls());
+        return before;
+      }
+    }
+    long term = before.term() + 1;
+    List<Entry> departures =
+        Departures.of(
+            self, cluster, changesBehind(applied), new LogPosition(term, log.lastIndex()));
+    if (departures.isEmpty()) {
+      return before;
+    }
+    var after = new HardState(term, self, departures.getLast().index());
+    log.append(departures, after);
+    log.sync();
+    LOG.warn("this member goes on alone; start it without --force-new-cluster from now on");
+    return after;
+  }
+
+  private boolean answers(MemberRecord member) {
+    return new GrpcClusterProbe()
+                .ask(PeerUrls.dialable(member.peerUrls()), config.peers().tls(), PATIENCE_MILLIS)
+            instanceof Answer.Known known
+        && known.view().clusterId() == config.identity().clusterId();
+  }
+
+  private List<Entry> changesBehind(long applied) {
+    var changes = new ArrayList<Entry>();
+    long next = applied + 1;
+    while (next <= log.lastIndex()) {
+      List<Entry> some = log.entries(next, log.lastIndex() + 1, READ_BYTES);
+      some.stream().filter(entry -> entry.type() == EntryType.MEMBERSHIP).forEach(changes::add);
+      next += some.size();
+    }
+    return changes;
+  }
+}

@@ -1,0 +1,135 @@
+package io.kvorum.node.server.peer;
+
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.proto.peer.PeerGrpc;
+import io.kvorum.node.runtime.logging.RateLimitedLog;
+import io.kvorum.node.server.peer.PeerHeaders.Refusal;
+import io.kvorum.node.server.peer.PeerHeaders.Sender;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/// Lets in only members of this cluster that mean this member, and whose certificate is good.
+final class PeerInterceptor implements ServerInterceptor {
+  /// As etcd says it.
+  static final Status STRANGER = Status.NOT_FOUND.withDescription("error sender not found");
+
+  static final Context.Key<Sender> SENDER = Context.key("peer");
+
+  private final long clusterId;
+  private final MemberId self;
+  private final Predicate<MemberId> removed;
+  private final Predicate<MemberId> known;
+  private final RateLimitedLog refusals =
+      new RateLimitedLog(LoggerFactory.getLogger(PeerInterceptor.class));
+  private final RateLimitedLog unreadable =
+      new RateLimitedLog(LoggerFactory.getLogger(PeerInterceptor.class));
+
+  /// @param removed whether a member was removed from the cluster, as far as this one knows
+  /// @param known whether a member belongs to the cluster, or may do so
+  PeerInterceptor(
+      long clusterId, MemberId self, Predicate<MemberId> removed, Predicate<MemberId> known) {
+    this.clusterId = clusterId;
+    this.self = self;
+    this.removed = removed;
+    this.known = known;
+  }
+
+  @Override
+  public <Q, S> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
+    String distrust = call.getAttributes().get(PeerCertificates.REFUSAL);
+    if (distrust != null) {
+      return refused(call, Status.UNAUTHENTICATED.withDescription(distrust), new Metadata());
+    }
+    Sender sender = PeerHeaders.read(headers);
+    if (sender == null) {
+      boolean open =
+          call.getMethodDescriptor()
+              .getFullMethodName()
+              .equals(PeerGrpc.getDescribeMethod().getFullMethodName());
+      return open
+          ? next.startCall(call, headers)
+          : refused(call, Status.UNAUTHENTICATED.withDescription("no member"), new Metadata());
+    }
+    Refusal refusal = refusal(sender);
+    if (refusal != null) {
+      String reason = reason(refusal, sender);
+      refusals.warn("refused a call of " + caller(sender, call) + ": " + reason);
+      return refused(
+          call, Status.FAILED_PRECONDITION.withDescription(reason), PeerHeaders.refusal(refusal));
+    }
+    if (!known.test(sender.from())) {
+      refusals.warn(
+          "refused a call of " + caller(sender, call) + ": the cluster has no such member");
+      return refused(call, STRANGER, new Metadata());
+    }
+    return Contexts.interceptCall(
+        Context.current().withValue(SENDER, sender), new Named<>(call, sender), headers, next);
+  }
+
+  private static String caller(Sender sender, ServerCall<?, ?> call) {
+    Object address = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+    return "member " + sender.from() + " at " + address;
+  }
+
+  /// Tells of a call that ends because its messages can't be read.
+  private final class Named<Q, S> extends SimpleForwardingServerCall<Q, S> {
+    private final Sender sender;
+
+    Named(ServerCall<Q, S> call, Sender sender) {
+      super(call);
+      this.sender = sender;
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      if (status.getCode() == Status.Code.INVALID_ARGUMENT
+          || status.getCode() == Status.Code.INTERNAL) {
+        unreadable.warn(
+            caller(sender, this) + " sent what can't be read: " + status.getDescription());
+      }
+      super.close(status, trailers);
+    }
+  }
+
+  private @Nullable Refusal refusal(Sender sender) {
+    if (sender.protocol() != PeerHeaders.PROTOCOL) {
+      return Refusal.PROTOCOL;
+    }
+    if (sender.clusterId() != clusterId) {
+      return Refusal.CLUSTER;
+    }
+    if (!sender.to().equals(self)) {
+      return Refusal.RECEIVER;
+    }
+    return removed.test(sender.from()) ? Refusal.REMOVED : null;
+  }
+
+  private String reason(Refusal refusal, Sender sender) {
+    return switch (refusal) {
+      case PROTOCOL ->
+          "it speaks peer protocol %d, this member %d"
+              .formatted(sender.protocol(), PeerHeaders.PROTOCOL);
+      case CLUSTER ->
+          "it belongs to cluster %x, this member to %x".formatted(sender.clusterId(), clusterId);
+      case RECEIVER -> "it looks for member %s, this is %s".formatted(sender.to(), self);
+      case REMOVED -> "it was removed from the cluster";
+    };
+  }
+
+  private static <Q, S> ServerCall.Listener<Q> refused(
+      ServerCall<Q, S> call, Status status, Metadata trailers) {
+    call.close(status, trailers);
+    return new ServerCall.Listener<>() {};
+  }
+}

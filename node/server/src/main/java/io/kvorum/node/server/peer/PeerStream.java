@@ -1,0 +1,281 @@
+package io.kvorum.node.server.peer;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.kvorum.node.proto.peer.Letter;
+import io.kvorum.node.proto.peer.Parcel;
+import io.kvorum.node.proto.peer.PeerGrpc;
+import io.kvorum.node.proto.peer.Welcome;
+import io.netty.channel.EventLoop;
+import java.net.URI;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// One outgoing stream to another member, kept open: when it breaks it is opened again, after a
+/// pause that grows while nobody answers. Belongs to the Raft loop.
+///
+/// Letters that wait because the connection takes no more are bounded; beyond the bound all of them
+/// are dropped, and consensus is told, which then asks the member where to go on.
+final class PeerStream {
+  private static final long FIRST_PAUSE_MILLIS = 20;
+  private static final long LAST_PAUSE_MILLIS = 500;
+
+  /// How long the other side may take to accept the stream before another connection is tried: this
+  /// one may hang where it leads to no member. The first TLS handshakes of a JVM take half a
+  /// second, and one that is given up only adds to the load. It grows, since a slow machine needs
+  /// longer.
+  private static final long FIRST_PATIENCE_MILLIS = 1_000;
+
+  private static final long LAST_PATIENCE_MILLIS = 8_000;
+
+  /// A parcel is closed at this size: what comes behind it should not wait long.
+  private static final long PARCEL_BYTES = 1 << 20;
+
+  private final EventLoop loop;
+  private final Bounds bounds;
+  private final Function<URI, ManagedChannel> channels;
+  private final Supplier<Metadata> headers;
+  private final Owner owner;
+  private final ArrayDeque<Letter> queue = new ArrayDeque<>();
+
+  private List<URI> urls;
+  private int urlIndex;
+  private @Nullable ManagedChannel channel;
+  private @Nullable Attempt attempt;
+  private long pauseMillis = FIRST_PAUSE_MILLIS;
+  private long patienceMillis = FIRST_PATIENCE_MILLIS;
+  private long queuedBytes;
+  private boolean hurried;
+  private boolean closed;
+
+  /// What may wait at most, and how much a connection takes before it is not ready.
+  record Bounds(int maxLetters, long maxBytes, int readyBytes) {
+    /// Few and small messages that must be quick.
+    static final Bounds CONTROL = new Bounds(4_096, 4 << 20, 256 << 10);
+
+    /// Entries. Consensus has at most half of this under way.
+    static final Bounds BULK = new Bounds(4_096, 64 << 20, 1 << 20);
+  }
+
+  /// Who is told what becomes of the lane; on the Raft loop.
+  interface Owner {
+    void opened();
+
+    /// The stream ended, or could not be opened.
+    ///
+    /// @param refusal why the other side refused, if it did
+    void broke(boolean wasOpen, Status status, PeerHeaders.@Nullable Refusal refusal);
+
+    /// Letters were lost; on an open lane because it takes no more.
+    void dropped(int letters, boolean open);
+
+    void sent(long bytes);
+  }
+
+  PeerStream(
+      EventLoop loop,
+      Bounds bounds,
+      List<URI> urls,
+      Function<URI, ManagedChannel> channels,
+      Supplier<Metadata> headers,
+      Owner owner) {
+    this.loop = loop;
+    this.bounds = bounds;
+    this.urls = urls;
+    this.channels = channels;
+    this.headers = headers;
+    this.owner = owner;
+  }
+
+  /// The member has called, perhaps from another address: an attempt that may hang at the old one
+  /// is given up. Only once, for on a slow machine attempts do need their time.
+  void hurry() {
+    if (!isOpen() && !hurried && patienceMillis > FIRST_PATIENCE_MILLIS) {
+      hurried = true;
+      patienceMillis = FIRST_PATIENCE_MILLIS;
+      discardChannel();
+    }
+    pauseMillis = FIRST_PAUSE_MILLIS;
+    open();
+  }
+
+  /// Opens the stream, unless that is done or under way.
+  void open() {
+    if (closed || attempt != null) {
+      return;
+    }
+    if (channel == null) {
+      channel = channels.apply(urls.get(urlIndex));
+    }
+    ClientCall<Parcel, Welcome> call =
+        channel.newCall(
+            PeerGrpc.getDeliverMethod(),
+            CallOptions.DEFAULT.withOnReadyThreshold(bounds.readyBytes()));
+    var begun = new Attempt(call);
+    attempt = begun;
+    call.start(begun, headers.get());
+    call.request(2);
+    var _ = loop.schedule(() -> giveUp(begun), patienceMillis, TimeUnit.MILLISECONDS);
+  }
+
+  private void giveUp(Attempt begun) {
+    if (attempt == begun && begun.welcome == null) {
+      patienceMillis = Math.min(2 * patienceMillis, LAST_PATIENCE_MILLIS);
+      discardChannel();
+    }
+  }
+
+  boolean isOpen() {
+    return attempt != null && attempt.welcome != null;
+  }
+
+  /// Whether the lane is open and its other end keeps terms, see [Welcome].
+  boolean keepsTerms() {
+    return attempt != null && attempt.welcome != null && attempt.welcome.getKeepsTerms();
+  }
+
+  /// Queues a letter; what is queued leaves with [#flush].
+  void send(Letter letter) {
+    int bytes = letter.getSerializedSize();
+    if (!isOpen()
+        || queue.size() >= bounds.maxLetters()
+        || queuedBytes + bytes > bounds.maxBytes()) {
+      int lost = queue.size() + 1;
+      clear();
+      owner.dropped(lost, isOpen());
+      return;
+    }
+    queue.addLast(letter);
+    queuedBytes += bytes;
+  }
+
+  private void clear() {
+    queue.clear();
+    queuedBytes = 0;
+  }
+
+  void flush() {
+    Attempt open = attempt;
+    if (open == null || open.welcome == null) {
+      return;
+    }
+    while (!queue.isEmpty() && open.call.isReady()) {
+      var parcel = Parcel.newBuilder();
+      long bytes = 0;
+      while (!queue.isEmpty() && bytes < PARCEL_BYTES) {
+        Letter letter = queue.removeFirst();
+        bytes += letter.getSerializedSize();
+        parcel.addLetters(letter);
+      }
+      queuedBytes -= bytes;
+      owner.sent(bytes);
+      open.call.sendMessage(parcel.build());
+    }
+  }
+
+  /// Shows the other side that this one lives.
+  void sendSign() {
+    Attempt open = attempt;
+    if (open != null && open.welcome != null && queue.isEmpty() && open.call.isReady()) {
+      open.call.sendMessage(Parcel.getDefaultInstance());
+    }
+  }
+
+  /// The member has other URLs now.
+  void moveTo(List<URI> newUrls) {
+    if (!newUrls.equals(urls)) {
+      urls = newUrls;
+      urlIndex = 0;
+      discardChannel();
+      restart("the member's peer URLs have changed");
+    }
+  }
+
+  /// Gives the connection up and opens another.
+  void restart(String reason) {
+    Attempt open = attempt;
+    if (open != null) {
+      open.call.cancel(reason, null);
+    }
+  }
+
+  private void discardChannel() {
+    if (channel != null) {
+      channel.shutdownNow();
+      channel = null;
+    }
+  }
+
+  void close() {
+    closed = true;
+    restart("this member closes");
+    discardChannel();
+    clear();
+  }
+
+  private void ended(Attempt ended, Status status, Metadata trailers) {
+    if (attempt != ended) {
+      return;
+    }
+    attempt = null;
+    int lost = queue.size();
+    clear();
+    if (lost > 0) {
+      owner.dropped(lost, false);
+    }
+    if (closed) {
+      return;
+    }
+    boolean wasOpen = ended.welcome != null;
+    owner.broke(wasOpen, status, PeerHeaders.readRefusal(trailers));
+    pauseMillis = wasOpen ? FIRST_PAUSE_MILLIS : Math.min(2 * pauseMillis, LAST_PAUSE_MILLIS);
+    // A channel that could not connect fails the next call untried; a new one looks the name up.
+    if (!wasOpen && (urls.size() > 1 || status.getCode() == Status.Code.UNAVAILABLE)) {
+      urlIndex = (urlIndex + 1) % urls.size();
+      discardChannel();
+    }
+    var _ = loop.schedule(this::open, pauseMillis, TimeUnit.MILLISECONDS);
+  }
+
+  /// One attempt at a stream, and the stream if it succeeds.
+  private final class Attempt extends ClientCall.Listener<Welcome> {
+    final ClientCall<Parcel, Welcome> call;
+
+    /// What the other side said when it accepted the stream.
+    @Nullable Welcome welcome;
+
+    Attempt(ClientCall<Parcel, Welcome> call) {
+      this.call = call;
+    }
+
+    @Override
+    public void onMessage(Welcome message) {
+      if (welcome == null && attempt == this) {
+        welcome = message;
+        hurried = false;
+        pauseMillis = FIRST_PAUSE_MILLIS;
+        patienceMillis = FIRST_PATIENCE_MILLIS;
+        owner.opened();
+      }
+    }
+
+    @Override
+    public void onReady() {
+      if (attempt == this) {
+        flush();
+      }
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+      ended(this, status, trailers);
+    }
+  }
+}

@@ -1,0 +1,85 @@
+package io.kvorum.node.storage.rocksdb;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.rocksdb.NativeLibraryLoader;
+import org.rocksdb.RocksDB;
+import org.rocksdb.util.Environment;
+
+/// RocksDB's native code.
+///
+/// Launcher, Debian package and image have it in a file beside the jars. Elsewhere it is unpacked
+/// from its jar to a file, which is deleted at once: left to the end of the process it would stay
+/// behind whenever that is killed, and a member that is killed again and again would fill the disk
+/// with copies.
+final class RocksLibrary {
+  private static final String LIBRARY_PATH = "java.library.path";
+
+  private static boolean loaded;
+
+  private RocksLibrary() {}
+
+  /// Loads it, the first time.
+  ///
+  /// @throws UnsatisfiedLinkError if it, or a library that it needs, is not there
+  @SuppressWarnings("restricted") // The launcher lets this program call native code.
+  static synchronized void load() {
+    if (loaded) {
+      return;
+    }
+    String name = Environment.getJniLibraryFileName("rocksdb");
+    Optional<Path> installed =
+        Stream.of(System.getProperty(LIBRARY_PATH, "").split(File.pathSeparator, -1))
+            .map(folder -> Path.of(folder, name).toAbsolutePath())
+            .filter(Files::exists)
+            .findFirst();
+    if (installed.isPresent()) {
+      // RocksDB's own loader would hide why this fails.
+      System.load(installed.get().toString());
+    } else {
+      unpack(name);
+    }
+    RocksDB.loadLibrary();
+    loaded = true;
+  }
+
+  private static void unpack(String name) {
+    String missing = name + " is not in " + System.getProperty(LIBRARY_PATH);
+    if (RocksDB.class.getResource("/" + name) == null) {
+      throw new UnsatisfiedLinkError(missing);
+    }
+    try {
+      Path folder = Files.createTempDirectory("kvorum-rocksdb");
+      try {
+        NativeLibraryLoader.getInstance().loadLibrary(folder.toString());
+      } finally {
+        delete(folder);
+      }
+    } catch (IOException | RuntimeException | UnsatisfiedLinkError e) {
+      throw new UnsatisfiedLinkError(
+          missing
+              + " and cannot be loaded from the folder for temporary files, "
+              + System.getProperty("java.io.tmpdir")
+              + ": "
+              + e.getMessage()
+              + "; it must be writable, not mounted noexec, and have 20 MB of room; another one is"
+              + " named by JAVA_TOOL_OPTIONS=-Djava.io.tmpdir=FOLDER");
+    }
+  }
+
+  private static void delete(Path folder) throws IOException {
+    List<Path> files;
+    try (Stream<Path> listed = Files.list(folder)) {
+      files = listed.toList();
+    }
+    for (Path file : files) {
+      Files.delete(file);
+    }
+    Files.delete(folder);
+  }
+}
