@@ -119,6 +119,6 @@ final class Comparison {
   }
 
   static Progress progress(LongSupplier done, String what, long total) {
-    return Progress.show(LoadOptions.onTerminal(), done, what, Plan.of(1, total));
+    return Progress.show(Progress.onTerminal(), done, what, Plan.of(1, total));
   }
 }

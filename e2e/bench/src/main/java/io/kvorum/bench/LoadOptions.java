@@ -104,11 +104,7 @@ final class LoadOptions {
     return new Plan(clients, most, duration, rate);
   }
 
-  /// What is done on the connections, once they are open.
-  @FunctionalInterface
-  interface Making {
-    Work on(Connections connections);
-  }
+  
 
   int run(Requests requests) {
     return run(connections -> new UnaryWork(connections, requests));
@@ -117,7 +113,7 @@ final class LoadOptions {
   /// Runs the load and prints what it measured.
   ///
   /// @return the exit code: 1 when a request failed
-  int run(Making making) {
+  int run(Work.Factory making) {
     Plan plan = plan();
     try (Connections open = connect(endpoints)) {
       var load = new Load(open.loop(), plan, making.on(open));
@@ -158,10 +154,6 @@ final class LoadOptions {
     if (progress != null) {
       return progress;
     }
-    return onTerminal();
-  }
-
-  static boolean onTerminal() {
-    return Optional.ofNullable(System.console()).map(Console::isTerminal).orElse(false);
+    return Progress.onTerminal();
   }
 }

@@ -92,7 +92,7 @@ record LoadScenario(int members) implements Scenario {
   }
 
   private void measure(
-      Run run, Cluster cluster, String name, int clients, LoadOptions.Making work) {
+      Run run, Cluster cluster, String name, int clients, Work.Factory work) {
     Settings settings = run.settings();
     try (var connections = connect(cluster, settings, clients)) {
       var warmUp = Plan.during(clients, settings.warmUp());

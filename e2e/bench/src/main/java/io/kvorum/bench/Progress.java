@@ -1,5 +1,7 @@
 package io.kvorum.bench;
 
+import java.io.Console;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -39,6 +41,10 @@ final class Progress implements AutoCloseable {
       var _ = progress.timer.scheduleAtFixedRate(progress::print, 1, 1, TimeUnit.SECONDS);
     }
     return progress;
+  }
+
+  static boolean onTerminal() {
+    return Optional.ofNullable(System.console()).map(Console::isTerminal).orElse(false);
   }
 
   private void print() {

@@ -16,6 +16,12 @@ interface Work {
     void failed(String error);
   }
 
+  /// Creates a workload once the connections are open.
+  @FunctionalInterface
+  interface Factory {
+    Work on(Connections connections);
+  }
+
   /// The kinds of request that are measured apart; empty when there is one only.
   default List<String> kinds() {
     return List.of();

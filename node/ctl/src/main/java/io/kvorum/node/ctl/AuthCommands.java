@@ -404,7 +404,7 @@ final class AuthCommands {
     if (prefix) {
       return Permission.newBuilder()
           .setKey(key)
-          .setRangeEnd(PermissionText.endOfPrefix(key))
+          .setRangeEnd(Scope.endOfPrefix(key))
           .build();
     }
     return fromKey

@@ -5,7 +5,7 @@ import java.util.List;
 /// The help texts: the overview, a group of commands, one command.
 final class Help {
 
-  static final String PROGRAM = "kvorum ctl";
+  private static final String PROGRAM = Parser.PROGRAM;
 
   private static final int FLAG_WIDTH = 32;
   private static final int COMMAND_WIDTH = 28;

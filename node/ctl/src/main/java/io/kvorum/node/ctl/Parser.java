@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// Words are raw text, one character per byte.
 final class Parser {
 
+  static final String PROGRAM = "kvorum ctl";
+
   /// What a command line asks for.
   sealed interface Request {
     record Run(CommandLine line) implements Request {}
@@ -116,8 +118,8 @@ final class Parser {
           "unknown command %s for \"%s\"; see '%s --help'"
               .formatted(
                   GoText.quote(Flags.bytes(plain.get(words))),
-                  join(Help.PROGRAM, path),
-                  join(Help.PROGRAM, path)));
+                  join(PROGRAM, path),
+                  join(PROGRAM, path)));
     }
     return new Request.Help(path);
   }
@@ -179,7 +181,7 @@ final class Parser {
     if (flag == null) {
       throw Failure.error(
           "unknown flag: --%s; see '%s --help'"
-              .formatted(Flags.bytes(name).toStringUtf8(), Help.PROGRAM));
+              .formatted(Flags.bytes(name).toStringUtf8(), PROGRAM));
     }
     String shownAs = "\"--" + name + "\" flag";
     if (equals >= 0) {

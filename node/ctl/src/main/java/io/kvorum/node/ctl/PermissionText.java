@@ -46,7 +46,7 @@ final class PermissionText {
     if (end.equals(ZERO)) {
       return "[" + key + ", <open ended>";
     }
-    boolean isPrefix = end.equals(endOfPrefix(permission.getKey()));
+    boolean isPrefix = end.equals(Scope.endOfPrefix(permission.getKey()));
     return "[" + key + ", " + end.toStringUtf8() + ")" + (isPrefix ? " (prefix " + key + ")" : "");
   }
 
@@ -60,17 +60,5 @@ final class PermissionText {
     return end.equals(ZERO)
         ? "range [" + key + ", <open ended>"
         : "range [" + key + ", " + end.toStringUtf8() + ")";
-  }
-
-  /// The first key behind all that start so; open when there is none.
-  static ByteString endOfPrefix(ByteString prefix) {
-    for (int i = prefix.size() - 1; i >= 0; i--) {
-      if (prefix.byteAt(i) != (byte) 0xFF) {
-        byte[] end = prefix.substring(0, i + 1).toByteArray();
-        end[i]++;
-        return ByteString.copyFrom(end);
-      }
-    }
-    return ZERO;
   }
 }

@@ -14,7 +14,19 @@ record Scope(ByteString start, ByteString end) {
 
   /// All keys that start so; an empty prefix is all there are.
   static Scope prefix(ByteString prefix) {
-    return prefix.isEmpty() ? EVERYTHING : new Scope(prefix, PermissionText.endOfPrefix(prefix));
+    return prefix.isEmpty() ? EVERYTHING : new Scope(prefix, endOfPrefix(prefix));
+  }
+
+  /// The first key behind all that start so; open when there is none.
+  static ByteString endOfPrefix(ByteString prefix) {
+    for (int i = prefix.size() - 1; i >= 0; i--) {
+      if (prefix.byteAt(i) != (byte) 0xFF) {
+        byte[] end = prefix.substring(0, i + 1).toByteArray();
+        end[i]++;
+        return ByteString.copyFrom(end);
+      }
+    }
+    return ZERO;
   }
 
   /// From one key to another, both among them.

@@ -36,7 +36,7 @@ final class LoadCommandTest {
             Map.of("ETCDCTL_ENDPOINTS", server.endpoint(), "ETCDCTL_COMMAND_TIMEOUT", "2m"));
     var all = new ArrayList<>(List.of(command.path().split(" ", -1)));
     all.addAll(List.of(words));
-    var parser = new Parser(Commands.all(), Settings.FLAGS);
+    var parser = new Parser(List.of(command), Settings.FLAGS);
     if (!(parser.parse(all) instanceof Parser.Request.Run(CommandLine line))) {
       throw new IllegalStateException("no command: " + all);
     }
