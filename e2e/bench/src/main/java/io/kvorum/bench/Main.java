@@ -1,5 +1,15 @@
 package io.kvorum.bench;
 
+import io.kvorum.bench.cli.CompareCommand;
+import io.kvorum.bench.cli.KeepAliveCommand;
+import io.kvorum.bench.cli.LockCommand;
+import io.kvorum.bench.cli.MicroCommand;
+import io.kvorum.bench.cli.MixedCommand;
+import io.kvorum.bench.cli.PutCommand;
+import io.kvorum.bench.cli.RangeCommand;
+import io.kvorum.bench.cli.TxnLoadCommand;
+import io.kvorum.bench.cli.WatchLoadCommand;
+import io.kvorum.bench.load.LibraryLogging;
 import java.util.Objects;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -14,9 +24,9 @@ import picocli.CommandLine.ParameterException;
     subcommands = {
       PutCommand.class,
       RangeCommand.class,
-      TxnCommand.class,
+      TxnLoadCommand.class,
       MixedCommand.class,
-      WatchCommand.class,
+      WatchLoadCommand.class,
       KeepAliveCommand.class,
       LockCommand.class,
       CompareCommand.class,
@@ -28,7 +38,7 @@ public final class Main {
 
   /// Runs the command line; the exit code is 0, 1 for a failure, 2 for a wrong argument.
   public static void main(String[] args) {
-    Logging.quiet();
+    LibraryLogging.quiet();
     var commandLine =
         new CommandLine(new Main())
             .setCaseInsensitiveEnumValuesAllowed(true)

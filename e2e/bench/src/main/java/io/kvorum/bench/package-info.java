@@ -1,4 +1,4 @@
-/// Load programs and side-by-side benchmarks.
+/// `kvorum bench`: load generators, a side-by-side comparison with etcd, and microbenchmarks.
 @NullMarked
 package io.kvorum.bench;
 

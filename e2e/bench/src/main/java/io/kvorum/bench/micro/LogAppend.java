@@ -33,7 +33,7 @@ public class LogAppend {
   private final byte[] command = Puts.entry(1);
 
   @SuppressWarnings("NullAway.Init")
-  private Scratch scratch;
+  private ScratchDirectory scratch;
 
   @SuppressWarnings("NullAway.Init")
   private DiskLog keeper;
@@ -42,7 +42,7 @@ public class LogAppend {
 
   @Setup
   public void open() {
-    scratch = Scratch.make();
+    scratch = ScratchDirectory.make();
     keeper =
         DiskLog.create(
             scratch.folder(), LogOptions.DEFAULT, new LogIdentity(1, 2), LogPosition.ZERO);

@@ -6,7 +6,7 @@ import io.kvorum.node.core.kv.CommandCodec;
 import java.util.Random;
 
 /// The puts that all measurements work on: keys of 8 bytes, values of 256.
-final class Puts {
+public final class Puts {
 
   private static final int VALUE_BYTES = 256;
   private static final Bytes VALUE = value();

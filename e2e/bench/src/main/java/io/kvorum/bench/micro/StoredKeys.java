@@ -13,7 +13,7 @@ final class StoredKeys implements AutoCloseable {
 
   private static final int BATCH = 1_000;
 
-  private final Scratch scratch = Scratch.make();
+  private final ScratchDirectory scratch = ScratchDirectory.make();
   private final RocksStore store;
   private final int keys;
   private final byte[][] entries;

@@ -1,4 +1,4 @@
-/// The inner parts of a member, measured alone: what `bench micro` runs.
+/// JMH microbenchmarks of a member's log, state machine and Raft, run by `bench micro`.
 @NullMarked
 package io.kvorum.bench.micro;
 

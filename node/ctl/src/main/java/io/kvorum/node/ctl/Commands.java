@@ -1,5 +1,21 @@
 package io.kvorum.node.ctl;
 
+import io.kvorum.node.ctl.command.Subcommand;
+import io.kvorum.node.ctl.discovery.DiscoveryCommand;
+import io.kvorum.node.ctl.migrate.MigrateCommand;
+import io.kvorum.node.ctl.migrate.MirrorCommand;
+import io.kvorum.node.ctl.snapshot.SnapshotCommands;
+import io.kvorum.node.ctl.v3.AuthCommands;
+import io.kvorum.node.ctl.v3.CheckCommands;
+import io.kvorum.node.ctl.v3.DowngradeCommands;
+import io.kvorum.node.ctl.v3.EndpointCommands;
+import io.kvorum.node.ctl.v3.KeyValueCommands;
+import io.kvorum.node.ctl.v3.LeaseCommands;
+import io.kvorum.node.ctl.v3.LockCommands;
+import io.kvorum.node.ctl.v3.MaintenanceCommands;
+import io.kvorum.node.ctl.v3.MemberCommands;
+import io.kvorum.node.ctl.v3.TxnCommand;
+import io.kvorum.node.ctl.v3.WatchCommand;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -7,7 +23,7 @@ import java.util.List;
 final class Commands {
 
   /// Commands that belong together.
-  record Group(String title, List<Command> commands) {
+  record Group(String title, List<Subcommand> commands) {
     Group {
       commands = List.copyOf(commands);
     }
@@ -21,7 +37,7 @@ final class Commands {
                   KeyValueCommands.PUT,
                   KeyValueCommands.GET,
                   KeyValueCommands.DELETE,
-                  TransactionCommand.TXN,
+                  TxnCommand.TXN,
                   WatchCommand.WATCH,
                   KeyValueCommands.COMPACTION)),
           new Group(
@@ -60,7 +76,7 @@ final class Commands {
           new Group(
               "Moving and mirroring", List.of(MigrateCommand.MIGRATE, MirrorCommand.MAKE_MIRROR)),
           new Group("Services", List.of(DiscoveryCommand.DISCOVERY)),
-          new Group("Load", List.of(LoadCommand.PERFORMANCE, LoadCommand.DATA_SCALE)),
+          new Group("Load", List.of(CheckCommands.PERFORMANCE, CheckCommands.DATA_SCALE)),
           new Group(
               "Downgrades",
               List.of(
@@ -74,8 +90,8 @@ final class Commands {
 
   private Commands() {}
 
-  static List<Command> all() {
-    var all = new ArrayList<Command>();
+  static List<Subcommand> all() {
+    var all = new ArrayList<Subcommand>();
     GROUPS.forEach(group -> all.addAll(group.commands()));
     return all;
   }

@@ -1,5 +1,11 @@
 package io.kvorum.node.ctl;
 
+import io.kvorum.node.ctl.client.CtlConfig;
+import io.kvorum.node.ctl.command.Invocation;
+import io.kvorum.node.ctl.command.Subcommand;
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.ctl.flags.FlagSpec;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +23,8 @@ final class CompletionCommand {
 
   private static final String SHELLS = "bash, zsh, fish or powershell";
 
-  static final Command COMPLETION =
-      new Command(
+  static final Subcommand COMPLETION =
+      new Subcommand(
           "completion",
           "SHELL",
           "print a script that lets a shell complete commands and flags",
@@ -34,9 +40,9 @@ final class CompletionCommand {
 
   private CompletionCommand() {}
 
-  private static void run(Invocation invocation) throws Failure, IOException {
+  private static void run(Invocation invocation) throws CtlFailure, IOException {
     if (invocation.arguments().size() != 1) {
-      throw Failure.badArguments("completion needs one argument: " + SHELLS);
+      throw CtlFailure.badArguments("completion needs one argument: " + SHELLS);
     }
     String shell = invocation.argument(0);
     invocation
@@ -49,7 +55,7 @@ final class CompletionCommand {
               case "fish" -> fish();
               case "powershell" -> powershell();
               default ->
-                  throw Failure.badArguments(
+                  throw CtlFailure.badArguments(
                       "no completion for " + GoText.quote(shell) + ": " + SHELLS);
             });
   }
@@ -57,13 +63,13 @@ final class CompletionCommand {
   /// What may follow each path: words and the command's own flags.
   private static Map<String, Set<String>> next() {
     var next = new TreeMap<String, Set<String>>();
-    for (Command command : Commands.all()) {
+    for (Subcommand command : Commands.all()) {
       String at = "";
       for (String word : command.path().split(" ", -1)) {
         next.computeIfAbsent(at, _ -> new TreeSet<>()).add(word);
         at = at.isEmpty() ? word : at + " " + word;
       }
-      for (Flag flag : command.flags()) {
+      for (FlagSpec flag : command.flags()) {
         next.computeIfAbsent(at, _ -> new TreeSet<>()).add("--" + flag.name());
       }
     }
@@ -80,7 +86,7 @@ final class CompletionCommand {
   }
 
   private static Stream<String> globals() {
-    return Settings.FLAGS.stream().map(flag -> "--" + flag.name());
+    return CtlConfig.FLAGS.stream().map(flag -> "--" + flag.name());
   }
 
   private static String bash() {

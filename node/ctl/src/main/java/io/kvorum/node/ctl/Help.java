@@ -1,11 +1,16 @@
 package io.kvorum.node.ctl;
 
+import io.kvorum.node.ctl.client.CtlConfig;
+import io.kvorum.node.ctl.command.CommandParser;
+import io.kvorum.node.ctl.command.Subcommand;
+import io.kvorum.node.ctl.discovery.DiscoveryCommand;
+import io.kvorum.node.ctl.flags.FlagSpec;
 import java.util.List;
 
 /// The help texts: the overview, a group of commands, one command.
 final class Help {
 
-  private static final String PROGRAM = Parser.PROGRAM;
+  private static final String PROGRAM = CommandParser.PROGRAM;
 
   private static final int FLAG_WIDTH = 32;
   private static final int COMMAND_WIDTH = 28;
@@ -14,7 +19,7 @@ final class Help {
 
   /// The help on a path of words; an empty one asks for the overview.
   static String on(String path) {
-    for (Command command : Commands.all()) {
+    for (Subcommand command : Commands.all()) {
       if (command.path().equals(path)) {
         return command(command);
       }
@@ -30,7 +35,7 @@ final class Help {
     text.append("Usage: ").append(PROGRAM).append(path.isEmpty() ? "" : " " + path);
     text.append(" <command> [flags] [arguments]\n");
     for (Commands.Group group : Commands.GROUPS) {
-      List<Command> shown =
+      List<Subcommand> shown =
           group.commands().stream()
               .filter(command -> path.isEmpty() || command.path().startsWith(path + " "))
               .toList();
@@ -38,7 +43,7 @@ final class Help {
         continue;
       }
       text.append('\n').append(group.title()).append('\n');
-      for (Command command : shown) {
+      for (Subcommand command : shown) {
         String words = (command.path() + " " + command.arguments()).strip();
         text.append("  ").append(column(words, COMMAND_WIDTH)).append(command.summary());
         text.append('\n');
@@ -56,7 +61,7 @@ final class Help {
     return text.toString();
   }
 
-  private static String command(Command command) {
+  private static String command(Subcommand command) {
     var text = new StringBuilder();
     text.append(command.path()).append(": ").append(command.summary()).append("\n\n");
     text.append("Usage: ").append(command.equals(DiscoveryCommand.DISCOVERY) ? "kvorum" : PROGRAM);
@@ -75,10 +80,10 @@ final class Help {
 
   private static void appendGlobals(StringBuilder text) {
     text.append("\nFlags of every command (environment: ETCDCTL_ENDPOINTS and so on)\n");
-    Settings.FLAGS.forEach(flag -> append(text, flag));
+    CtlConfig.FLAGS.forEach(flag -> append(text, flag));
   }
 
-  private static void append(StringBuilder text, Flag flag) {
+  private static void append(StringBuilder text, FlagSpec flag) {
     text.append("  ").append(column(flag.synopsis(), FLAG_WIDTH)).append(flag.help());
     boolean plainDefault =
         flag.fallback().isEmpty() || flag.fallback().equals("0") || flag.fallback().equals("false");

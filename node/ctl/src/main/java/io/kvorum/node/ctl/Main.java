@@ -1,5 +1,8 @@
 package io.kvorum.node.ctl;
 
+import io.kvorum.node.ctl.console.Console;
+import io.kvorum.node.ctl.console.ConsoleOutput;
+import io.kvorum.node.ctl.console.ShutdownSignals;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -27,12 +30,12 @@ public final class Main {
     var console =
         new Console(
             new FileInputStream(FileDescriptor.in),
-            new Output(new FileOutputStream(FileDescriptor.out)),
-            new Output(new FileOutputStream(FileDescriptor.err)),
+            new ConsoleOutput(new FileOutputStream(FileDescriptor.out)),
+            new ConsoleOutput(new FileOutputStream(FileDescriptor.err)),
             environment());
     List<String> words = words(args);
     int first = Boolean.getBoolean(STARTED_BY_FILE) ? 1 : 0;
-    Interrupts.exit(Ctl.run(words.subList(first, words.size()), console));
+    ShutdownSignals.exit(Ctl.run(words.subList(first, words.size()), console));
   }
 
   private static List<String> words(String[] args) {

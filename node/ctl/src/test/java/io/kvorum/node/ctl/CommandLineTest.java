@@ -2,6 +2,10 @@ package io.kvorum.node.ctl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.ctl.command.Subcommand;
+import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.ctl.discovery.DiscoveryCommand;
+import io.kvorum.node.ctl.format.WordWrap;
 import io.kvorum.testkit.Program;
 import java.time.Duration;
 import java.util.List;
@@ -15,7 +19,7 @@ final class CommandLineTest {
 
   @Test
   void everyCommand_hasHelp() {
-    for (Command command : Commands.all()) {
+    for (Subcommand command : Commands.all()) {
       CommandRun run = CommandRun.of((command.path() + " --help").split(" ", -1));
       assertThat(run.exitCode()).isZero();
       String program = command.equals(DiscoveryCommand.DISCOVERY) ? "kvorum " : "kvorum ctl ";
@@ -172,9 +176,9 @@ final class CommandLineTest {
 
   @Test
   void longCells_areBrokenBetweenWords() {
-    assertThat(Wrapping.lines("memberID:13268734741009979368 alarm:NOSPACE ", 30))
+    assertThat(WordWrap.lines("memberID:13268734741009979368 alarm:NOSPACE ", 30))
         .containsExactly("memberID:13268734741009979368", "alarm:NOSPACE ");
-    assertThat(Wrapping.lines("short", 30)).containsExactly("short");
-    assertThat(Wrapping.lines("", 30)).containsExactly("");
+    assertThat(WordWrap.lines("short", 30)).containsExactly("short");
+    assertThat(WordWrap.lines("", 30)).containsExactly("");
   }
 }

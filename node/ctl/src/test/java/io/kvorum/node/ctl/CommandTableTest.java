@@ -2,6 +2,9 @@ package io.kvorum.node.ctl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.ctl.client.CtlConfig;
+import io.kvorum.node.ctl.command.Subcommand;
+import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +34,7 @@ final class CommandTableTest {
   @Test
   void everyCommandAndFlag_hasItsRow() throws IOException {
     var expected = new TreeMap<String, Set<String>>();
-    expected.put(EVERY_COMMAND, names(Settings.FLAGS));
+    expected.put(EVERY_COMMAND, names(CtlConfig.FLAGS));
     Commands.all().forEach(command -> expected.put(command.path(), names(command.flags())));
     var actual = new TreeMap<String, Set<String>>();
     for (Row row : rows()) {
@@ -63,9 +66,9 @@ final class CommandTableTest {
 
   private static boolean isThere(Row row) {
     if (row.command().equals(EVERY_COMMAND)) {
-      return names(Settings.FLAGS).stream().anyMatch(row.flags()::contains);
+      return names(CtlConfig.FLAGS).stream().anyMatch(row.flags()::contains);
     }
-    for (Command command : Commands.all()) {
+    for (Subcommand command : Commands.all()) {
       if (command.path().equals(row.command())) {
         return row.flags().isEmpty()
             || names(command.flags()).stream().anyMatch(row.flags()::contains);
@@ -74,7 +77,7 @@ final class CommandTableTest {
     return false;
   }
 
-  private static Set<String> names(List<Flag> flags) {
+  private static Set<String> names(List<FlagSpec> flags) {
     var names = new TreeSet<String>();
     flags.forEach(flag -> names.add("--" + flag.name()));
     return names;

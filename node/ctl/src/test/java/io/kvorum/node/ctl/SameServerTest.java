@@ -2,6 +2,9 @@ package io.kvorum.node.ctl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.ctl.console.Console;
+import io.kvorum.node.ctl.console.ConsoleOutput;
+import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.EtcdServer;
 import io.kvorum.testkit.Program;
@@ -285,10 +288,10 @@ final class SameServerTest {
       var console =
           new Console(
               input,
-              new Output(output),
-              new Output(OutputStream.nullOutputStream()),
+              new ConsoleOutput(output),
+              new ConsoleOutput(OutputStream.nullOutputStream()),
               Map.of("ETCDCTL_ENDPOINTS", server.endpoint()));
-      var code = new CompletableFuture<ExitCode>();
+      var code = new CompletableFuture<ExitStatus>();
       Thread ours = Thread.ofPlatform().start(() -> code.complete(Ctl.run(words, console)));
       try {
         Await.until(

@@ -3,6 +3,7 @@ package io.kvorum.node.ctl;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.ctl.flags.ShellWords;
 import io.kvorum.testkit.EtcdServer;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
@@ -85,7 +86,7 @@ final class StockEtcdctlTest {
 
     String run(String line) throws Exception {
       String raw = new String(line.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
-      var words = new ArrayList<>(Words.split(raw));
+      var words = new ArrayList<>(ShellWords.split(raw));
       String keepAs = "";
       if (words.size() > 2 && words.get(words.size() - 2).equals(">")) {
         keepAs = words.removeLast();

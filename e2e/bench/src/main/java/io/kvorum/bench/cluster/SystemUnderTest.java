@@ -1,0 +1,54 @@
+package io.kvorum.bench.cluster;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// A server program that takes part in a comparison.
+///
+/// @param command the program and its first arguments; etcd's flags follow
+public record SystemUnderTest(String name, List<String> command) {
+
+  private static final String PEER_TLS = "--peer-auto-tls";
+
+  /// The same program with TLS between members, by certificates that they make themselves.
+  public SystemUnderTest withPeerTls() {
+    return new SystemUnderTest(name, Stream.concat(command.stream(), Stream.of(PEER_TLS)).toList());
+  }
+
+  String peerScheme() {
+    return command.contains(PEER_TLS) ? "https" : "http";
+  }
+
+  /// `etcd` (from the PATH), `kvorum` (of this project), or `NAME=PROGRAM`.
+  public static SystemUnderTest parse(String text) {
+    int equals = text.indexOf('=');
+    if (equals > 0) {
+      return new SystemUnderTest(text.substring(0, equals), List.of(text.substring(equals + 1)));
+    }
+    return switch (text) {
+      case "etcd" -> new SystemUnderTest(text, List.of("etcd"));
+      case "kvorum" -> new SystemUnderTest(text, List.of(launcher().toString(), "node"));
+      default ->
+          throw new IllegalArgumentException(
+              "--systems: '%s' is unknown; write etcd, kvorum or NAME=PROGRAM".formatted(text));
+    };
+  }
+
+  /// The project's folder: named by the launcher, else searched upwards from the working folder.
+  public static Path projectRoot() {
+    Path at = Path.of(System.getProperty("kvorum.root", "")).toAbsolutePath();
+    while (at != null && !Files.isExecutable(at.resolve("kvorum"))) {
+      at = at.getParent();
+    }
+    if (at == null) {
+      throw new IllegalStateException("the launcher 'kvorum' is in no folder above this one");
+    }
+    return at;
+  }
+
+  private static Path launcher() {
+    return projectRoot().resolve("kvorum");
+  }
+}

@@ -1,0 +1,68 @@
+package io.kvorum.bench.compare;
+
+import io.kvorum.bench.cluster.SystemUnderTest;
+import io.kvorum.bench.load.LoadKeys;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/// What is the same for all contenders.
+///
+/// @param kinds which cases
+/// @param clientsPerConnection how many logical clients share a connection
+/// @param within rounds after the first leave out what would end later than this
+/// @param settle how long puts and reads run on every fresh cluster before its first case
+/// @param pause between puts and reads at rest: etcd commits what was put in the background
+/// @param trials of what happens once: starts, failovers
+/// @param memory for how long puts run while memory is looked at
+/// @param loadedKeys how many keys the large stores have, one size after the other
+public record ComparisonConfig(
+    List<SystemUnderTest> contenders,
+    List<Integer> members,
+    Set<Kind> kinds,
+    List<Integer> clients,
+    int clientsPerConnection,
+    int rounds,
+    Duration within,
+    Duration settle,
+    Duration warmUp,
+    Duration duration,
+    Duration pause,
+    int trials,
+    Duration memory,
+    int keySize,
+    int valueSize,
+    long keySpace,
+    List<Long> loadedKeys,
+    int watchers,
+    long quotaBytes,
+    Path folder) {
+
+  /// The kinds of cases, by the names of the command line.
+  public enum Kind {
+    PUT,
+    RANGE,
+    TXN,
+    MIXED,
+    LEASE,
+    WATCH,
+    LOADED,
+    CATCH_UP,
+    FAILOVER,
+    START,
+    MEMORY;
+
+    /// All but the one that takes as long as one likes.
+    public static final Set<Kind> USUAL = EnumSet.complementOf(EnumSet.of(MEMORY));
+  }
+
+  boolean has(Kind kind) {
+    return kinds.contains(kind);
+  }
+
+  public LoadKeys keys() {
+    return new LoadKeys(keySize, keySpace, false);
+  }
+}

@@ -1,0 +1,92 @@
+package io.kvorum.bench.compare;
+
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedMap;
+
+/// The figures of all cases, contenders and rounds, in the order in which they were measured first.
+public final class ComparisonResults {
+
+  /// What one run of a case showed.
+  static final class Measurement {
+    private final Map<BenchMetric, Double> figures = new EnumMap<>(BenchMetric.class);
+
+    Measurement with(BenchMetric figure, double value) {
+      figures.put(figure, value);
+      return this;
+    }
+
+    Map<BenchMetric, Double> figures() {
+      return figures;
+    }
+  }
+
+  private final List<String> contenders;
+  private final SequencedMap<BenchCase, Map<BenchMetric, List<List<Double>>>> values =
+      new LinkedHashMap<>();
+
+  ComparisonResults(List<String> contenders) {
+    this.contenders = contenders;
+  }
+
+  List<String> contenders() {
+    return contenders;
+  }
+
+  public void add(BenchCase what, int contender, Measurement measurement) {
+    var figures = values.computeIfAbsent(what, _ -> new EnumMap<>(BenchMetric.class));
+    measurement
+        .figures()
+        .forEach((figure, value) ->
+            figures
+                .computeIfAbsent(figure, _ -> contenders.stream().map(_ -> empty()).toList())
+                .get(contender)
+                .add(value));
+  }
+
+  private static List<Double> empty() {
+    return new ArrayList<>();
+  }
+
+  Iterable<BenchCase> cases() {
+    return values.sequencedKeySet();
+  }
+
+  Iterable<BenchMetric> figures(BenchCase what) {
+    return values.getOrDefault(what, Map.of()).keySet();
+  }
+
+  /// One value for each round.
+  List<Double> rounds(BenchCase what, BenchMetric figure, int contender) {
+    var ofFigure = values.getOrDefault(what, Map.of()).get(figure);
+    return ofFigure == null ? List.of() : ofFigure.get(contender);
+  }
+
+  /// Of the rounds; 0 if there is none.
+  double median(BenchCase what, BenchMetric figure, int contender) {
+    double[] sorted =
+        rounds(what, figure, contender).stream()
+            .mapToDouble(Double::doubleValue)
+            .sorted()
+            .toArray();
+    if (sorted.length == 0) {
+      return 0;
+    }
+    int middle = sorted.length / 2;
+    return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
+  }
+
+  /// What others are measured against: the first contender's median, and where it has two states,
+  /// that of the better one.
+  double base(BenchCase what, BenchMetric figure) {
+    double own = median(what, figure, 0);
+    if (figure != BenchMetric.RATE || !what.name().contains(RequestScenario.AFTER_PUTS)) {
+      return own;
+    }
+    var atRest = new BenchCase(what.members(), what.name().replace(RequestScenario.AFTER_PUTS, ""));
+    return Math.max(own, median(atRest, figure, 0));
+  }
+}

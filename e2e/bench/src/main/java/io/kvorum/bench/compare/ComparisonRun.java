@@ -1,0 +1,129 @@
+package io.kvorum.bench.compare;
+
+import io.kvorum.bench.cluster.BenchCluster;
+import io.kvorum.bench.cluster.SystemUnderTest;
+import io.kvorum.bench.load.LoadPlan;
+import io.kvorum.bench.load.ProgressLine;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Set;
+import java.util.function.LongSupplier;
+
+/// Runs the same scenarios on each contender in turn, so that a machine whose speed drifts treats
+/// them alike: in each round every contender gets fresh clusters, and the order changes from round
+/// to round. The first round is whole; what would make a later one too long is left out of it.
+public final class ComparisonRun {
+
+  private static final int WARM_UP_MEMBERS = 1;
+  private static final long BEGUN = System.nanoTime();
+
+  private final ComparisonConfig settings;
+  private final ComparisonResults results;
+
+  public ComparisonRun(ComparisonConfig settings) {
+    this.settings = settings;
+    this.results =
+        new ComparisonResults(settings.contenders().stream().map(SystemUnderTest::name).toList());
+  }
+
+  public ComparisonResults run() {
+    if (!settings.settle().isZero()) {
+      warmUpLoad();
+    }
+    List<BenchScenario> scenarios = scenarios();
+    var longest = new HashMap<BenchScenario, Duration>();
+    for (int round = 0; round < settings.rounds(); round++) {
+      for (BenchScenario scenario : scenarios) {
+        Duration begun = elapsed();
+        Duration before = longest.getOrDefault(scenario, Duration.ZERO);
+        if (round > 0 && begun.plus(before).compareTo(settings.within()) > 0) {
+          say(
+              "round %d of %d: %s, members: %d: left out, it would not end within %d minutes"
+                  .formatted(
+                      round + 1,
+                      settings.rounds(),
+                      scenario.name(),
+                      scenario.members(),
+                      settings.within().toMinutes()));
+          continue;
+        }
+        for (int turn = 0; turn < settings.contenders().size(); turn++) {
+          int last = settings.contenders().size() - 1;
+          run(scenario, round, round % 2 == 0 ? turn : last - turn);
+        }
+        Duration took = elapsed().minus(begun);
+        longest.merge(scenario, took, (one, other) -> one.compareTo(other) > 0 ? one : other);
+      }
+    }
+    return results;
+  }
+
+  private static Duration elapsed() {
+    return Duration.ofNanos(System.nanoTime() - BEGUN);
+  }
+
+  private void run(BenchScenario scenario, int round, int contender) {
+    SystemUnderTest program = settings.contenders().get(contender);
+    say(
+        "round %d of %d: %s, members: %d: %s"
+            .formatted(
+                round + 1, settings.rounds(), program.name(), scenario.members(), scenario.name()));
+    scenario.run(new BenchScenario.Run(program, contender, settings, results));
+  }
+
+  private List<BenchScenario> scenarios() {
+    var scenarios = new ArrayList<BenchScenario>();
+    if (settings.has(ComparisonConfig.Kind.START)) {
+      settings.members().forEach(members -> scenarios.add(new StartScenario(members)));
+    }
+    boolean requests =
+        Set.of(
+                ComparisonConfig.Kind.PUT,
+                ComparisonConfig.Kind.RANGE,
+                ComparisonConfig.Kind.TXN,
+                ComparisonConfig.Kind.MIXED,
+                ComparisonConfig.Kind.LEASE,
+                ComparisonConfig.Kind.WATCH)
+            .stream()
+            .anyMatch(settings::has);
+    if (requests) {
+      settings.members().forEach(members -> scenarios.add(new RequestScenario(members)));
+    }
+    if (settings.has(ComparisonConfig.Kind.LOADED)) {
+      settings.loadedKeys().forEach(keys -> scenarios.add(new LargeStoreScenario(keys)));
+    }
+    if (settings.has(ComparisonConfig.Kind.CATCH_UP)) {
+      scenarios.add(new CatchUpScenario(settings.loadedKeys().getFirst()));
+    }
+    if (settings.has(ComparisonConfig.Kind.FAILOVER)) {
+      scenarios.add(new FailoverScenario());
+    }
+    if (settings.has(ComparisonConfig.Kind.MEMORY)) {
+      settings.members().forEach(members -> scenarios.add(new MemoryScenario(members)));
+    }
+    return scenarios;
+  }
+
+  /// Runs some load once and forgets it: this program's own code is then compiled, and does not
+  /// burden the first contender.
+  private void warmUpLoad() {
+    say("warming up the load program");
+    SystemUnderTest first = settings.contenders().getFirst();
+    try (var cluster =
+        new BenchCluster(first, WARM_UP_MEMBERS, settings.folder(), settings.quotaBytes())) {
+      RequestScenario.fill(cluster, settings, settings.keySpace());
+      RequestScenario.settle(cluster, settings);
+    }
+  }
+
+  /// A line of progress on standard error, behind the seconds since the program began.
+  public static void say(String line) {
+    System.err.printf("%4d s  %s%n", elapsed().toSeconds(), line);
+  }
+
+  static ProgressLine progress(LongSupplier done, String what, long total) {
+    return ProgressLine.show(ProgressLine.onTerminal(), done, what, LoadPlan.of(1, total));
+  }
+}

@@ -1,0 +1,115 @@
+package io.kvorum.bench.compare;
+
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/// The ratio to the first system that a figure shall reach, or the bound of the figure itself.
+///
+/// @param atLeast whether the bound is a lower one
+/// @param absolute whether the figure itself is bounded, not its ratio
+record PerformanceTarget(double bound, boolean atLeast, boolean absolute) {
+
+  private static final String MANY = " c1000";
+
+  /// Least throughput and most CPU of puts, by members and clients.
+  private record Puts(double rate, double cpu) {}
+
+  private static final Map<BenchCase, Puts> PUTS =
+      Map.of(
+          new BenchCase(1, "put c1"), new Puts(1.05, 0.8),
+          new BenchCase(1, "put c100"), new Puts(1.4, 0.6),
+          new BenchCase(1, "put c1000"), new Puts(1.8, 0.4),
+          new BenchCase(3, "put c1"), new Puts(1.1, 0.7),
+          new BenchCase(3, "put c100"), new Puts(1.4, 0.6),
+          new BenchCase(3, "put c1000"), new Puts(1.8, 0.4));
+
+  /// Most seconds, as a ratio, of what is done once.
+  private static final Map<String, Double> SECONDS =
+      Map.of(
+          LargeStoreScenario.PAGES, 0.1,
+          LargeStoreScenario.RESTART, 0.3,
+          LargeStoreScenario.RESTART_AFTER_KILL, 0.3,
+          LargeStoreScenario.SNAPSHOT, 0.7,
+          CatchUpScenario.NAME, 0.7,
+          FailoverScenario.NAME, 0.7);
+
+  static Optional<PerformanceTarget> of(BenchCase what, BenchMetric figure) {
+    Puts puts = PUTS.get(what);
+    if (puts != null) {
+      return ofPuts(puts, figure);
+    }
+    String name = what.name();
+    if (name.startsWith("range") && name.endsWith(MANY)) {
+      return switch (figure) {
+        case RATE -> atLeast(1.2);
+        case CPU -> atMost(0.8);
+        default -> Optional.empty();
+      };
+    }
+    if (name.equals(LargeStoreScenario.LOAD)) {
+      return switch (figure) {
+        case RATE -> atLeast(1.5);
+        case RESIDENT -> atMost(1);
+        default -> Optional.empty();
+      };
+    }
+    if (name.startsWith(MemoryScenario.NAME)) {
+      return atMost(1.3);
+    }
+    if (name.equals(StreamCases.WATCH)) {
+      return figure == BenchMetric.RATE ? atLeast(1) : Optional.empty();
+    }
+    if (name.equals(StartScenario.NAME)) {
+      return ofStart(what.members() == 1, figure);
+    }
+    if (name.equals(StartScenario.loadOf(1))) {
+      return atLeast(0.5);
+    }
+    if (name.equals(StartScenario.loadOf(StartScenario.SECONDS_OF_LOAD))) {
+      return atLeast(1);
+    }
+    Double seconds = SECONDS.get(name);
+    return seconds != null && figure == BenchMetric.SECONDS ? atMost(seconds) : Optional.empty();
+  }
+
+  private static Optional<PerformanceTarget> ofPuts(Puts puts, BenchMetric figure) {
+    return switch (figure) {
+      case RATE -> atLeast(puts.rate());
+      case CPU -> atMost(puts.cpu());
+      case P99 -> atMost(1);
+      default -> Optional.empty();
+    };
+  }
+
+  private static Optional<PerformanceTarget> ofStart(boolean alone, BenchMetric figure) {
+    return switch (figure) {
+      case SECONDS -> atMostSeconds(alone ? 1 : 3);
+      case START_CPU -> atMostSeconds(alone ? 0.6 : 2.1);
+      default -> Optional.empty();
+    };
+  }
+
+  private static Optional<PerformanceTarget> atMostSeconds(double bound) {
+    return Optional.of(new PerformanceTarget(bound, false, true));
+  }
+
+  private static Optional<PerformanceTarget> atLeast(double bound) {
+    return Optional.of(new PerformanceTarget(bound, true, false));
+  }
+
+  private static Optional<PerformanceTarget> atMost(double bound) {
+    return Optional.of(new PerformanceTarget(bound, false, false));
+  }
+
+  boolean isMet(double value, double ratio) {
+    double judged = absolute ? value : ratio;
+    return atLeast ? judged >= bound : judged <= bound;
+  }
+
+  @Override
+  public String toString() {
+    return String.format(
+        Locale.ROOT, "%s %.2f%s", atLeast ? "≥" : "≤", bound, absolute ? " s" : "×");
+  }
+}

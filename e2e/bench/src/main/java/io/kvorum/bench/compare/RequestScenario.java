@@ -1,0 +1,182 @@
+package io.kvorum.bench.compare;
+
+import io.kvorum.bench.cluster.BenchCluster;
+import io.kvorum.bench.load.BenchWorkload;
+import io.kvorum.bench.load.Connections;
+import io.kvorum.bench.load.Load;
+import io.kvorum.bench.load.LoadKeys;
+import io.kvorum.bench.load.LoadPlan;
+import io.kvorum.bench.load.LoadResult;
+import io.kvorum.bench.load.RequestTemplate;
+import io.kvorum.bench.load.UnaryWorkload;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/// Requests from clients, all to the leader of a cluster that has run for a while.
+record RequestScenario(int members) implements BenchScenario {
+
+  /// Stands in the name of reads that begin while the puts before them are still being worked on:
+  /// etcd answers them from another state than when it is at rest.
+  static final String AFTER_PUTS = " after puts";
+
+  private static final int PRELOAD_CLIENTS = 100;
+  private static final int PRELOAD_CONNECTIONS = 10;
+  private static final int MEDIUM = 100;
+  private static final double READ_RATIO = 0.8;
+
+  /// Half of each, so that the code of both is warm.
+  private static final double SETTLING_READ_RATIO = 0.5;
+
+  /// Members are at rest when they take less than this share of a processor for so long. Three of
+  /// them that only exchange heartbeats take a few percent.
+  private static final double REST_CPU_SHARE = 0.15;
+
+  private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long MAX_REST_NANOS = TimeUnit.SECONDS.toNanos(20);
+
+  @Override
+  public String name() {
+    return "requests";
+  }
+
+  @Override
+  public void run(Run run) {
+    ComparisonConfig settings = run.settings();
+    try (BenchCluster cluster = run.start(members)) {
+      fill(cluster, settings, settings.keySpace());
+      settle(cluster, settings);
+      if (settings.has(ComparisonConfig.Kind.PUT)) {
+        for (int clients : settings.clients()) {
+          measure(run, cluster, "put", clients, puts(settings));
+        }
+      }
+      if (settings.has(ComparisonConfig.Kind.RANGE)) {
+        ranges(run, cluster, "range-l", false);
+        ranges(run, cluster, "range-s", true);
+      }
+      transactions(run, cluster);
+      new StreamCases(run, cluster, members).measureAll();
+    }
+  }
+
+  private void ranges(Run run, BenchCluster cluster, String name, boolean serializable) {
+    RequestTemplate requests = RequestTemplate.range(run.settings().keys(), serializable);
+    int most = run.settings().clients().stream().mapToInt(Integer::intValue).max().orElse(MEDIUM);
+    afterPuts(run, cluster, name + AFTER_PUTS, most, requests);
+    LockSupport.parkNanos(run.settings().pause().toNanos());
+    for (int clients : run.settings().clients()) {
+      measure(run, cluster, name, clients, requests);
+    }
+  }
+
+  private void transactions(Run run, BenchCluster cluster) {
+    ComparisonConfig settings = run.settings();
+    if (settings.has(ComparisonConfig.Kind.TXN)) {
+      measure(
+          run,
+          cluster,
+          "txn compare+put",
+          MEDIUM,
+          RequestTemplate.compareTxn(settings.keys(), 1, settings.valueSize()));
+    }
+    if (settings.has(ComparisonConfig.Kind.MIXED)) {
+      RequestTemplate reads = RequestTemplate.range(settings.keys(), false);
+      measure(
+          run,
+          cluster,
+          "mixed 80% reads",
+          MEDIUM,
+          open -> UnaryWorkload.mixed(open, reads, puts(settings), READ_RATIO));
+    }
+  }
+
+  private static RequestTemplate puts(ComparisonConfig settings) {
+    return RequestTemplate.put(settings.keys(), settings.valueSize());
+  }
+
+  private void measure(
+      Run run, BenchCluster cluster, String name, int clients, RequestTemplate requests) {
+    measure(run, cluster, name, clients, open -> new UnaryWorkload(open, requests));
+  }
+
+  private void measure(
+      Run run, BenchCluster cluster, String name, int clients, BenchWorkload.Factory work) {
+    ComparisonConfig settings = run.settings();
+    try (var connections = connect(cluster, settings, clients)) {
+      var warmUp = LoadPlan.during(clients, settings.warmUp());
+      new Load(connections.loop(), warmUp, work.on(connections)).run();
+      var meter = new ResourceMeter(cluster);
+      var plan = LoadPlan.during(clients, settings.duration());
+      LoadResult outcome = new Load(connections.loop(), plan, work.on(connections)).run();
+      run.add(new BenchCase(members, name + " c" + clients), meter.read(outcome));
+    }
+  }
+
+  private void afterPuts(
+      Run run, BenchCluster cluster, String name, int clients, RequestTemplate requests) {
+    ComparisonConfig settings = run.settings();
+    try (var connections = connect(cluster, settings, clients)) {
+      Load.unary(connections, LoadPlan.during(clients, settings.duration()), puts(settings)).run();
+      var meter = new ResourceMeter(cluster);
+      var plan = LoadPlan.during(clients, settings.duration());
+      run.add(
+          new BenchCase(members, name + " c" + clients),
+          meter.read(Load.unary(connections, plan, requests).run()));
+    }
+  }
+
+  private static Connections connect(BenchCluster cluster, ComparisonConfig settings, int clients) {
+    int count = Math.max(1, clients / settings.clientsPerConnection());
+    var connections = new Connections(List.of(cluster.leader()), count);
+    connections.open();
+    return connections;
+  }
+
+  /// Puts each key of a key space once.
+  static void fill(BenchCluster cluster, ComparisonConfig settings, long keySpace) {
+    var keys = new LoadKeys(settings.keySize(), keySpace, true);
+    try (var connections = new Connections(List.of(cluster.leader()), PRELOAD_CONNECTIONS)) {
+      connections.open();
+      var plan = LoadPlan.of(PRELOAD_CLIENTS, keySpace);
+      checkAll(
+          Load.unary(connections, plan, RequestTemplate.put(keys, settings.valueSize())).run());
+    }
+  }
+
+  static void checkAll(LoadResult outcome) {
+    if (outcome.failed() > 0) {
+      throw new IllegalStateException("writing the keys failed: " + outcome.errors());
+    }
+  }
+
+  /// Members run for days: what is compiled and tidied up while a program runs, is done before the
+  /// first case. Puts and reads run for a while; then the members get time until they are at rest.
+  static void settle(BenchCluster cluster, ComparisonConfig settings) {
+    Duration settle = settings.settle();
+    if (settle.isZero()) {
+      return;
+    }
+    try (var connections = new Connections(List.of(cluster.leader()), PRELOAD_CONNECTIONS)) {
+      connections.open();
+      RequestTemplate reads = RequestTemplate.range(settings.keys(), false);
+      var work = UnaryWorkload.mixed(connections, reads, puts(settings), SETTLING_READ_RATIO);
+      new Load(connections.loop(), LoadPlan.during(PRELOAD_CLIENTS, settle), work).run();
+    }
+    awaitRest(cluster);
+  }
+
+  private static void awaitRest(BenchCluster cluster) {
+    long begun = System.nanoTime();
+    double looked = cluster.cpuSeconds();
+    while (System.nanoTime() - begun < MAX_REST_NANOS) {
+      LockSupport.parkNanos(REST_NANOS);
+      double now = cluster.cpuSeconds();
+      if (now - looked < REST_CPU_SHARE * REST_NANOS / 1e9) {
+        return;
+      }
+      looked = now;
+    }
+  }
+}

@@ -1,0 +1,87 @@
+package io.kvorum.bench.compare;
+
+import io.kvorum.bench.cluster.BenchCluster;
+import io.kvorum.bench.load.Connections;
+import io.kvorum.bench.load.KeepAliveWorkload;
+import io.kvorum.bench.load.Load;
+import io.kvorum.bench.load.LoadKeys;
+import io.kvorum.bench.load.LoadPlan;
+import io.kvorum.bench.load.LoadResult;
+import io.kvorum.bench.load.WatchLoad;
+import io.kvorum.bench.load.WatchLoadResult;
+import java.util.List;
+
+/// The cases that run over streams: watches and renewals of leases.
+record StreamCases(BenchScenario.Run run, BenchCluster cluster, int members) {
+
+  static final String WATCH = "watch, one key";
+
+  private static final int PUTTERS = 100;
+  private static final int CONNECTIONS = 10;
+  private static final int STREAMS = 100;
+  private static final int LEASES = 100;
+  private static final long LEASE_SECONDS = 120;
+
+  /// Puts for each watcher: some seconds of events, and a first part that is not measured.
+  private static final long PUTS = 4;
+
+  private static final long WARM_UP_PUTS = 1;
+
+  /// Puts a second at which a watch's latency is measured: few enough to be waited for.
+  private static final double CALM_RATE = 100;
+
+  void measureAll() {
+    if (run.settings().has(ComparisonConfig.Kind.LEASE)) {
+      renewals();
+    }
+    if (run.settings().has(ComparisonConfig.Kind.WATCH)) {
+      events();
+    }
+  }
+
+  private void renewals() {
+    ComparisonConfig settings = run.settings();
+    try (var connections = connect()) {
+      var work = new KeepAliveWorkload(connections, LEASES, LEASE_SECONDS);
+      new Load(connections.loop(), LoadPlan.during(LEASES, settings.warmUp()), work).run();
+      var meter = new ResourceMeter(cluster);
+      var plan = LoadPlan.during(LEASES, settings.duration());
+      LoadResult outcome = new Load(connections.loop(), plan, work).run();
+      run.add(new BenchCase(members, "lease keep-alive c" + LEASES), meter.read(outcome));
+    }
+  }
+
+  private void events() {
+    ComparisonConfig settings = run.settings();
+    var oneKey = new LoadKeys(settings.keySize(), 1, true);
+    try (var watching = connect();
+        var putting = connect();
+        var watches = new WatchLoad(watching, settings.watchers(), STREAMS, oneKey)) {
+      var _ =
+          watches.run(
+              putting,
+              LoadPlan.of(PUTTERS, WARM_UP_PUTS * settings.watchers()),
+              settings.valueSize());
+      measure(watches, putting, WATCH, LoadPlan.of(PUTTERS, PUTS * settings.watchers()));
+      var calm = new LoadPlan(1, 0, settings.duration(), CALM_RATE);
+      measure(watches, putting, "watch, one key, %.0f puts/s".formatted(CALM_RATE), calm);
+    }
+  }
+
+  private void measure(WatchLoad watches, Connections putting, String name, LoadPlan plan) {
+    var meter = new ResourceMeter(cluster);
+    WatchLoadResult outcome = watches.run(putting, plan, run.settings().valueSize());
+    if (!outcome.faults().isEmpty()) {
+      throw new IllegalStateException("watchers did not get what was put: " + outcome.faults());
+    }
+    run.add(
+        new BenchCase(members, name),
+        meter.read(outcome.ratePerSecond(), outcome.latencies(), outcome.puts().failed()));
+  }
+
+  private Connections connect() {
+    var connections = new Connections(List.of(cluster.leader()), CONNECTIONS);
+    connections.open();
+    return connections;
+  }
+}

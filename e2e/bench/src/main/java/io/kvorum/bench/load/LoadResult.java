@@ -1,0 +1,24 @@
+package io.kvorum.bench.load;
+
+import java.util.SequencedMap;
+import java.util.SortedMap;
+
+/// What a load measured.
+///
+/// @param latencies of all requests that succeeded
+/// @param kinds the same for each kind of request, where there are several
+/// @param errors how often each error came
+public record LoadResult(
+    double seconds,
+    LatencyHistogram latencies,
+    SequencedMap<String, LatencyHistogram> kinds,
+    SortedMap<String, Long> errors) {
+
+  public double ratePerSecond() {
+    return latencies.total() / seconds;
+  }
+
+  public long failed() {
+    return errors.values().stream().mapToLong(Long::longValue).sum();
+  }
+}

@@ -1,0 +1,68 @@
+package io.kvorum.bench.load;
+
+import java.io.Console;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/// One line on standard error, renewed each second, with what has been done so far.
+public final class ProgressLine implements AutoCloseable {
+
+  private static final int LINE_WIDTH = 70;
+
+  private final ScheduledExecutorService timer =
+      Executors.newSingleThreadScheduledExecutor(
+          task -> Thread.ofPlatform().daemon().name("progress").unstarted(task));
+  private final LongSupplier done;
+  private final String what;
+  private final LoadPlan plan;
+  private final boolean shown;
+  private final long begun = System.nanoTime();
+  private long answeredBefore;
+
+  private ProgressLine(boolean shown, LongSupplier done, String what, LoadPlan plan) {
+    this.shown = shown;
+    this.done = done;
+    this.what = what;
+    this.plan = plan;
+  }
+
+  public static ProgressLine show(boolean shown, Load load, LoadPlan plan) {
+    return show(shown, load::answered, "requests", plan);
+  }
+
+  /// @param done how many have been answered, or delivered, so far
+  /// @param plan whose total counts the same
+  public static ProgressLine show(boolean shown, LongSupplier done, String what, LoadPlan plan) {
+    var progress = new ProgressLine(shown, done, what, plan);
+    if (shown) {
+      var _ = progress.timer.scheduleAtFixedRate(progress::print, 1, 1, TimeUnit.SECONDS);
+    }
+    return progress;
+  }
+
+  public static boolean onTerminal() {
+    return Optional.ofNullable(System.console()).map(Console::isTerminal).orElse(false);
+  }
+
+  private void print() {
+    long answered = done.getAsLong();
+    long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begun);
+    String share =
+        plan.total() > 0
+            ? " of " + plan.total()
+            : " in %d of %d s".formatted(seconds, plan.duration().toSeconds());
+    System.err.printf("\r%d%s %s, %d/s   ", answered, share, what, answered - answeredBefore);
+    answeredBefore = answered;
+  }
+
+  @Override
+  public void close() {
+    timer.shutdownNow();
+    if (shown) {
+      System.err.print("\r" + " ".repeat(LINE_WIDTH) + "\r");
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/// The load generator: connections, workloads, latency histograms and reports.
+@NullMarked
+package io.kvorum.bench.load;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,39 @@
+package io.kvorum.node.ctl.console;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+
+/// Questions to the person at the terminal.
+public final class PasswordPrompt {
+
+  private PasswordPrompt() {}
+
+  /// Asks for a password; what is typed at a terminal is not shown.
+  public static String password(Console console) throws CtlFailure, ConsoleOutput.Closed {
+    return secret(console, "Password: ");
+  }
+
+  /// Asks with a text for what is not shown when it is typed.
+  @SuppressWarnings("SystemConsoleNull") // it is null when the streams are no terminal
+  public static String secret(Console console, String question)
+      throws CtlFailure, ConsoleOutput.Closed {
+    console.output().text(question);
+    console.output().flush();
+    java.io.Console terminal = System.console();
+    if (terminal != null && terminal.isTerminal()) {
+      char[] typed = terminal.readPassword();
+      return typed == null ? "" : new String(typed);
+    }
+    try {
+      String line = new LineReader(console.input()).next();
+      if (!question.isEmpty()) {
+        console.output().line("");
+      }
+      return line == null
+          ? ""
+          : new String(line.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw CtlFailure.of(ExitStatus.IO, "cannot read the password: " + e.getMessage());
+    }
+  }
+}

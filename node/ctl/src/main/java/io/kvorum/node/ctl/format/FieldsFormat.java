@@ -1,0 +1,274 @@
+package io.kvorum.node.ctl.format;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.kvorum.node.ctl.console.ConsoleOutput;
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.proto.auth.Permission;
+import io.kvorum.node.proto.etcd.AlarmMember;
+import io.kvorum.node.proto.etcd.AuthRoleGetResponse;
+import io.kvorum.node.proto.etcd.AuthRoleListResponse;
+import io.kvorum.node.proto.etcd.AuthStatusResponse;
+import io.kvorum.node.proto.etcd.AuthUserGetResponse;
+import io.kvorum.node.proto.etcd.AuthUserListResponse;
+import io.kvorum.node.proto.etcd.DeleteRangeResponse;
+import io.kvorum.node.proto.etcd.LeaseStatus;
+import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
+import io.kvorum.node.proto.etcd.Member;
+import io.kvorum.node.proto.etcd.PutResponse;
+import io.kvorum.node.proto.etcd.RangeResponse;
+import io.kvorum.node.proto.etcd.ResponseHeader;
+import io.kvorum.node.proto.etcd.ResponseOp;
+import io.kvorum.node.proto.etcd.StatusResponse;
+import io.kvorum.node.proto.etcd.TxnResponse;
+import io.kvorum.node.proto.etcd.WatchResponse;
+import io.kvorum.node.proto.mvcc.Event;
+import io.kvorum.node.proto.mvcc.KeyValue;
+import java.util.List;
+
+/// One `"Name" : value` per line.
+public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputFormat {
+
+  @Override
+  public void print(Printout answer) throws CtlFailure, ConsoleOutput.Closed {
+    switch (answer) {
+      case Printout.Put put -> put(put.response());
+      case Printout.Get get -> get(get.response());
+      case Printout.Delete delete -> delete(delete.response());
+      case Printout.Txn txn -> txn(txn.response());
+      case Printout.Watch watch -> watch(watch.response());
+      case Printout.LeaseGrant grant -> {
+        header(grant.response().getHeader());
+        lease(grant.response().getID(), grant.response().getTTL());
+      }
+      case Printout.LeaseRevoke revoke -> header(revoke.response().getHeader());
+      case Printout.LeaseTimeToLive lease -> timeToLive(lease.response());
+      case Printout.LeaseKeepAlive alive -> {
+        header(alive.response().getHeader());
+        lease(alive.response().getID(), alive.response().getTTL());
+      }
+      case Printout.LeaseList leases -> {
+        header(leases.response().getHeader());
+        for (LeaseStatus lease : leases.response().getLeasesList()) {
+          field("ID", lease.getID());
+        }
+      }
+      case Printout.MemberAdd add -> header(add.response().getHeader());
+      case Printout.MemberRemove remove -> header(remove.response().getHeader());
+      case Printout.MemberUpdate update -> header(update.response().getHeader());
+      case Printout.MemberPromote promote -> header(promote.response().getHeader());
+      case Printout.MemberList members -> {
+        header(members.response().getHeader());
+        for (Member member : members.response().getMembersList()) {
+          member(member);
+        }
+      }
+      case Printout.EndpointHealth healths -> {
+        for (Printout.Health health : healths.healths()) {
+          health(health);
+        }
+      }
+      case Printout.EndpointStatus statuses -> {
+        for (Printout.Status status : statuses.statuses()) {
+          status(status.endpoint(), status.response());
+        }
+      }
+      case Printout.EndpointHash hashes -> {
+        for (Printout.Hash hash : hashes.hashes()) {
+          header(hash.response().getHeader());
+          quoted("Endpoint", hash.endpoint());
+          field("Hash", Integer.toUnsignedString(hash.response().getHash()));
+          output.line("");
+        }
+      }
+      case Printout.MoveLeader _ -> throw OutputFormat.unsupported("fields");
+      case Printout.Downgrade downgrade -> {
+        header(downgrade.response().getHeader());
+        quoted("Version", downgrade.response().getVersion());
+      }
+      case Printout.DatabaseStatus status -> {
+        field("Hash", status.hash());
+        field("Revision", status.revision());
+        field("Keys", status.keys());
+        field("Size", status.bytes());
+      }
+      case Printout.BackupHash hash -> {
+        field("Hash", hash.hash());
+        field("Hash revision", hash.revision());
+        field("Compact revision", hash.compactRevision());
+      }
+      case Printout.Accounts accounts -> accounts(accounts.response());
+      case Printout.Alarms alarms -> {
+        header(alarms.response().getHeader());
+        for (AlarmMember alarm : alarms.response().getAlarmsList()) {
+          field("MemberID", Long.toUnsignedString(alarm.getMemberID()));
+          field("AlarmType", alarm.getAlarm().name());
+          output.line("");
+        }
+      }
+    }
+  }
+
+  private void field(String name, Object value) throws ConsoleOutput.Closed {
+    output.line("\"" + name + "\" : " + value);
+  }
+
+  private void quoted(String name, ByteString value) throws ConsoleOutput.Closed {
+    field(name, GoText.quote(value));
+  }
+
+  private void quoted(String name, String value) throws ConsoleOutput.Closed {
+    field(name, GoText.quote(value));
+  }
+
+  private String id(long id) {
+    return hex ? Long.toHexString(id) : Long.toUnsignedString(id);
+  }
+
+  private void header(ResponseHeader header) throws ConsoleOutput.Closed {
+    field("ClusterID", id(header.getClusterId()));
+    field("MemberID", id(header.getMemberId()));
+    field("Revision", header.getRevision());
+    field("RaftTerm", Long.toUnsignedString(header.getRaftTerm()));
+  }
+
+  private void keyValue(String prefix, KeyValue kv) throws ConsoleOutput.Closed {
+    quoted(prefix + "Key", kv.getKey());
+    field(prefix + "CreateRevision", kv.getCreateRevision());
+    field(prefix + "ModRevision", kv.getModRevision());
+    field(prefix + "Version", kv.getVersion());
+    quoted(prefix + "Value", kv.getValue());
+    field(prefix + "Lease", kv.getLease());
+  }
+
+  private void put(PutResponse response) throws ConsoleOutput.Closed {
+    header(response.getHeader());
+    if (response.hasPrevKv()) {
+      keyValue("Prev", response.getPrevKv());
+    }
+  }
+
+  private void get(RangeResponse response) throws ConsoleOutput.Closed {
+    header(response.getHeader());
+    for (KeyValue kv : response.getKvsList()) {
+      keyValue("", kv);
+    }
+    field("More", response.getMore());
+    field("Count", response.getCount());
+  }
+
+  private void delete(DeleteRangeResponse response) throws ConsoleOutput.Closed {
+    header(response.getHeader());
+    field("Deleted", response.getDeleted());
+    for (KeyValue kv : response.getPrevKvsList()) {
+      keyValue("Prev", kv);
+    }
+  }
+
+  private void txn(TxnResponse response) throws ConsoleOutput.Closed {
+    header(response.getHeader());
+    field("Succeeded", response.getSucceeded());
+    for (ResponseOp op : response.getResponsesList()) {
+      switch (op.getResponseCase()) {
+        case RESPONSE_PUT -> put(op.getResponsePut());
+        case RESPONSE_RANGE -> get(op.getResponseRange());
+        case RESPONSE_DELETE_RANGE -> delete(op.getResponseDeleteRange());
+        case RESPONSE_TXN -> txn(op.getResponseTxn());
+        case RESPONSE_NOT_SET -> field("Response", "none");
+      }
+    }
+  }
+
+  private void watch(WatchResponse response) throws ConsoleOutput.Closed {
+    header(response.getHeader());
+    for (Event event : response.getEventsList()) {
+      field("Type", event.getType().name());
+      if (event.hasPrevKv()) {
+        keyValue("Prev", event.getPrevKv());
+      }
+      keyValue("", event.getKv());
+    }
+  }
+
+  private void lease(long id, long timeToLive) throws ConsoleOutput.Closed {
+    field("ID", id);
+    field("TTL", timeToLive);
+  }
+
+  private void timeToLive(LeaseTimeToLiveResponse lease) throws ConsoleOutput.Closed {
+    header(lease.getHeader());
+    lease(lease.getID(), lease.getTTL());
+    field("GrantedTTL", lease.getGrantedTTL());
+    for (ByteString key : lease.getKeysList()) {
+      quoted("Key", key);
+    }
+  }
+
+  private void member(Member member) throws ConsoleOutput.Closed {
+    field("ID", id(member.getID()));
+    quoted("Name", member.getName());
+    for (String url : member.getPeerURLsList()) {
+      quoted("PeerURL", url);
+    }
+    for (String url : member.getClientURLsList()) {
+      quoted("ClientURL", url);
+    }
+    field("IsLearner", member.getIsLearner());
+    output.line("");
+  }
+
+  private void health(Printout.Health health) throws ConsoleOutput.Closed {
+    quoted("Endpoint", health.endpoint());
+    field("Health", health.healthy());
+    field("Took", GoText.duration(health.tookNanos()));
+    field("Error", health.error());
+    output.line("");
+  }
+
+  /// What is known of users and roles; of a change, only the header.
+  private void accounts(Message response) throws ConsoleOutput.Closed {
+    FieldDescriptor header = response.getDescriptorForType().findFieldByName("header");
+    header((ResponseHeader) response.getField(header));
+    switch (response) {
+      case AuthStatusResponse status -> {
+        field("Enabled", status.getEnabled());
+        field("AuthRevision", Long.toUnsignedString(status.getAuthRevision()));
+      }
+      case AuthUserListResponse users -> names("Users", users.getUsersList());
+      case AuthUserGetResponse user -> names("Roles", user.getRolesList());
+      case AuthRoleListResponse roles -> names("Roles", roles.getRolesList());
+      case AuthRoleGetResponse role -> {
+        for (Permission permission : role.getPermList()) {
+          field("PermType", " " + permission.getPermType());
+          quoted("Key", permission.getKey());
+          quoted("RangeEnd", permission.getRangeEnd());
+        }
+      }
+      case Message _ -> {}
+    }
+  }
+
+  private void names(String what, List<String> names) throws ConsoleOutput.Closed {
+    output.text("\"" + what + "\" :");
+    for (String name : names) {
+      output.text(" " + GoText.quote(name));
+    }
+    output.line("");
+  }
+
+  private void status(String endpoint, StatusResponse response) throws ConsoleOutput.Closed {
+    header(response.getHeader());
+    quoted("Version", response.getVersion());
+    field("DBSize", response.getDbSize());
+    field("Leader", id(response.getLeader()));
+    field("IsLearner", response.getIsLearner());
+    field("RaftIndex", Long.toUnsignedString(response.getRaftIndex()));
+    field("RaftTerm", Long.toUnsignedString(response.getRaftTerm()));
+    field("RaftAppliedIndex", Long.toUnsignedString(response.getRaftAppliedIndex()));
+    field("Errors", "[" + String.join(" ", response.getErrorsList()) + "]");
+    quoted("Endpoint", endpoint);
+    output.line("");
+  }
+}

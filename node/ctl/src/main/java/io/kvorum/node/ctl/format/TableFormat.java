@@ -1,0 +1,117 @@
+package io.kvorum.node.ctl.format;
+
+import io.kvorum.node.ctl.console.ConsoleOutput;
+import io.kvorum.node.ctl.console.CtlFailure;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/// A framed table, for answers that are rows; long cells are broken between words.
+record TableFormat(ConsoleOutput output) implements OutputFormat {
+
+  /// The widest a column gets before its cells are broken into lines.
+  private static final int CELL_WIDTH_MAX = 30;
+
+  @Override
+  public void print(Printout answer) throws CtlFailure, ConsoleOutput.Closed {
+    switch (answer) {
+      case Printout.MemberList members -> print(TableRows.members(members));
+      case Printout.EndpointHealth health -> print(TableRows.health(health));
+      case Printout.EndpointStatus status -> print(TableRows.status(status));
+      case Printout.EndpointHash hashes -> print(TableRows.hashes(hashes));
+      case Printout.DatabaseStatus status -> print(TableRows.database(status));
+      case Printout.BackupHash hash -> print(TableRows.backupHash(hash));
+      case Printout.Put _,
+          Printout.Get _,
+          Printout.Delete _,
+          Printout.Txn _,
+          Printout.Watch _,
+          Printout.LeaseGrant _,
+          Printout.LeaseRevoke _,
+          Printout.LeaseTimeToLive _,
+          Printout.LeaseKeepAlive _,
+          Printout.LeaseList _,
+          Printout.MemberAdd _,
+          Printout.MemberRemove _,
+          Printout.MemberUpdate _,
+          Printout.MemberPromote _,
+          Printout.MoveLeader _,
+          Printout.Downgrade _,
+          Printout.Alarms _,
+          Printout.Accounts _ ->
+          throw OutputFormat.unsupported("table");
+    }
+  }
+
+  private void print(TableRows rows) throws ConsoleOutput.Closed {
+    output.text(render(rows));
+  }
+
+  static String render(TableRows rows) {
+    List<String> header =
+        rows.header().stream().map(title -> title.toUpperCase(Locale.ROOT)).toList();
+    var widths = new int[header.size()];
+    for (int column = 0; column < widths.length; column++) {
+      widths[column] = Math.min(CELL_WIDTH_MAX, WordWrap.width(header.get(column)));
+    }
+    var cells = new ArrayList<List<List<String>>>();
+    for (List<String> row : rows.rows()) {
+      cells.add(broken(row, widths));
+    }
+    for (int column = 0; column < widths.length; column++) {
+      widths[column] = Math.max(widths[column], WordWrap.width(header.get(column)));
+    }
+    String rule = rule(widths);
+    var table = new StringBuilder(rule).append('|');
+    for (int column = 0; column < widths.length; column++) {
+      table.append(' ').append(centred(header.get(column), widths[column])).append(" |");
+    }
+    table.append('\n').append(rule);
+    for (List<List<String>> row : cells) {
+      append(table, row, widths);
+    }
+    return (cells.isEmpty() ? table : table.append(rule)).toString();
+  }
+
+  /// Breaks the cells of a row at the widths reached so far, which they may widen.
+  private static List<List<String>> broken(List<String> row, int[] widths) {
+    var lines = new ArrayList<List<String>>();
+    for (int column = 0; column < widths.length; column++) {
+      String cell = row.get(column);
+      widths[column] = Math.max(widths[column], Math.min(CELL_WIDTH_MAX, WordWrap.width(cell)));
+      List<String> broken = WordWrap.lines(cell, widths[column]);
+      for (String line : broken) {
+        widths[column] = Math.max(widths[column], WordWrap.width(line));
+      }
+      lines.add(broken);
+    }
+    return lines;
+  }
+
+  private static void append(StringBuilder table, List<List<String>> row, int[] widths) {
+    int height = row.stream().mapToInt(List::size).max().orElse(0);
+    for (int line = 0; line < height; line++) {
+      table.append('|');
+      for (int column = 0; column < widths.length; column++) {
+        List<String> cell = row.get(column);
+        String text = line < cell.size() ? cell.get(line) : "";
+        table.append(' ').append(" ".repeat(Math.max(0, widths[column] - WordWrap.width(text))));
+        table.append(text).append(" |");
+      }
+      table.append('\n');
+    }
+  }
+
+  private static String rule(int[] widths) {
+    var rule = new StringBuilder("+");
+    for (int width : widths) {
+      rule.append("-".repeat(width + 2)).append('+');
+    }
+    return rule.append('\n').toString();
+  }
+
+  private static String centred(String text, int width) {
+    int gap = Math.max(0, width - WordWrap.width(text));
+    return " ".repeat(gap / 2) + text + " ".repeat(gap - gap / 2);
+  }
+}

@@ -1,0 +1,106 @@
+package io.kvorum.node.ctl.format;
+
+import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.proto.etcd.Member;
+import io.kvorum.node.proto.etcd.StatusResponse;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Answers that are lists of rows, for the plain format and the tables.
+record TableRows(List<String> header, List<List<String>> rows) {
+
+  TableRows {
+    header = List.copyOf(header);
+    rows = List.copyOf(rows);
+  }
+
+  static TableRows members(Printout.MemberList answer) {
+    var rows = new ArrayList<List<String>>();
+    for (Member member : answer.response().getMembersList()) {
+      rows.add(
+          List.of(
+              Long.toHexString(member.getID()),
+              member.getName().isEmpty() ? "unstarted" : "started",
+              member.getName(),
+              String.join(",", member.getPeerURLsList()),
+              String.join(",", member.getClientURLsList()),
+              Boolean.toString(member.getIsLearner())));
+    }
+    return new TableRows(
+        List.of("ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner"), rows);
+  }
+
+  static TableRows health(Printout.EndpointHealth answer) {
+    var rows = new ArrayList<List<String>>();
+    for (Printout.Health health : answer.healths()) {
+      rows.add(
+          List.of(
+              health.endpoint(),
+              Boolean.toString(health.healthy()),
+              GoText.duration(health.tookNanos()),
+              health.error()));
+    }
+    return new TableRows(List.of("endpoint", "health", "took", "error"), rows);
+  }
+
+  static TableRows status(Printout.EndpointStatus answer) {
+    var rows = new ArrayList<List<String>>();
+    for (Printout.Status status : answer.statuses()) {
+      StatusResponse response = status.response();
+      rows.add(
+          List.of(
+              status.endpoint(),
+              Long.toHexString(response.getHeader().getMemberId()),
+              response.getVersion(),
+              GoText.size(response.getDbSize()),
+              Boolean.toString(response.getLeader() == response.getHeader().getMemberId()),
+              Boolean.toString(response.getIsLearner()),
+              Long.toUnsignedString(response.getRaftTerm()),
+              Long.toUnsignedString(response.getRaftIndex()),
+              Long.toUnsignedString(response.getRaftAppliedIndex()),
+              String.join(", ", response.getErrorsList())));
+    }
+    return new TableRows(
+        List.of(
+            "endpoint",
+            "ID",
+            "version",
+            "db size",
+            "is leader",
+            "is learner",
+            "raft term",
+            "raft index",
+            "raft applied index",
+            "errors"),
+        rows);
+  }
+
+  static TableRows hashes(Printout.EndpointHash answer) {
+    var rows = new ArrayList<List<String>>();
+    for (Printout.Hash hash : answer.hashes()) {
+      rows.add(List.of(hash.endpoint(), Integer.toUnsignedString(hash.response().getHash())));
+    }
+    return new TableRows(List.of("endpoint", "hash"), rows);
+  }
+
+  static TableRows database(Printout.DatabaseStatus status) {
+    return new TableRows(
+        List.of("hash", "revision", "total keys", "total size"),
+        List.of(
+            List.of(
+                Long.toHexString(status.hash()),
+                Long.toString(status.revision()),
+                Long.toString(status.keys()),
+                GoText.size(status.bytes()))));
+  }
+
+  static TableRows backupHash(Printout.BackupHash answer) {
+    return new TableRows(
+        List.of("hash", "hash revision", "compact revision"),
+        List.of(
+            List.of(
+                Long.toString(answer.hash()),
+                Long.toString(answer.revision()),
+                Long.toString(answer.compactRevision()))));
+  }
+}

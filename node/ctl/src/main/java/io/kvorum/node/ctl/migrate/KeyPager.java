@@ -1,0 +1,73 @@
+package io.kvorum.node.ctl.migrate;
+
+import io.kvorum.node.ctl.client.KeySpan;
+import io.kvorum.node.ctl.client.RemoteStore;
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.proto.etcd.RangeResponse;
+import io.kvorum.node.proto.mvcc.KeyValue;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+
+/// The pairs of a store as they were at one revision, in the order of their keys, fetched a page at
+/// a time. Pages grow and shrink with the pairs, so that memory stays bounded whatever they hold.
+final class KeyPager {
+
+  private static final int FIRST_LIMIT = 32;
+  private static final int LIMIT_MAX = 2_000;
+  private static final int PAGE_BYTES_WANTED = 2 << 20;
+
+  private final RemoteStore store;
+  private final long revision;
+  private final boolean keysOnly;
+  private final Deque<KeyValue> fetched = new ArrayDeque<>();
+  private KeySpan left;
+  private int limit = FIRST_LIMIT;
+  private boolean more = true;
+
+  KeyPager(RemoteStore store, long revision) {
+    this(store, revision, false);
+  }
+
+  KeyPager(RemoteStore store, long revision, boolean keysOnly) {
+    this.store = store;
+    this.revision = revision;
+    this.keysOnly = keysOnly;
+    this.left = store.scope();
+  }
+
+  /// The next pair without taking it; null at the end.
+  ///
+  /// @throws Failure `Errors.isCompacted` when the revision was compacted meanwhile
+  @Nullable KeyValue peek() throws CtlFailure, IOException {
+    if (fetched.isEmpty() && more) {
+      fetch();
+    }
+    return fetched.peek();
+  }
+
+  /// Takes the next pair; null at the end.
+  @Nullable KeyValue next() throws CtlFailure, IOException {
+    KeyValue next = peek();
+    fetched.poll();
+    return next;
+  }
+
+  private void fetch() throws CtlFailure, IOException {
+    RangeResponse page =
+        store.range(
+            left.range().setRevision(revision).setLimit(limit).setKeysOnly(keysOnly).build());
+    fetched.addAll(page.getKvsList());
+    more = page.getMore() && page.getKvsCount() > 0;
+    if (more) {
+      left = left.behind(page.getKvs(page.getKvsCount() - 1).getKey());
+    }
+    int bytes = page.getSerializedSize();
+    if (bytes > PAGE_BYTES_WANTED) {
+      limit = Math.max(1, limit / 2);
+    } else if (bytes < PAGE_BYTES_WANTED / 4) {
+      limit = Math.min(LIMIT_MAX, limit * 2);
+    }
+  }
+}

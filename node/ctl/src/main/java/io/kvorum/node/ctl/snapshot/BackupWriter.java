@@ -1,0 +1,91 @@
+package io.kvorum.node.ctl.snapshot;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.ctl.console.ExitStatus;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.MessageDigest;
+import java.util.Arrays;
+import java.util.Set;
+
+/// A backup on its way to the disk: it has its name only once it is whole, its hash is right and it
+/// would survive a loss of power. What does not get that far is removed. It holds all keys and the
+/// hashes of passwords, so it is its owner's alone.
+final class BackupWriter implements AutoCloseable {
+
+  private static final FileAttribute<Set<PosixFilePermission>> PRIVATE =
+      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+
+  private final Path file;
+  private final Path part;
+  private final FileChannel channel;
+  private final MessageDigest digest = BackupReader.sha256();
+  private final byte[] tail = new byte[BackupReader.HASH_BYTES];
+  private long bytes;
+
+  BackupWriter(Path file) throws CtlFailure, IOException {
+    this.file = file;
+    part = file.resolveSibling(file.getFileName() + ".part");
+    try {
+      // One that was left behind may have another mode.
+      Files.deleteIfExists(part);
+      channel =
+          FileChannel.open(
+              part, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), PRIVATE);
+    } catch (NoSuchFileException e) {
+      throw CtlFailure.of(
+          ExitStatus.INTERRUPTED,
+          "could not open %s (open %s: no such file or directory)".formatted(part, part));
+    }
+  }
+
+  /// Writes a piece. The last bytes of all may be the hash, so they wait for more.
+  void write(ByteString piece) throws IOException {
+    int before = (int) Math.min(bytes, tail.length);
+    byte[] all = new byte[before + piece.size()];
+    System.arraycopy(tail, 0, all, 0, before);
+    piece.copyTo(all, before);
+    int settled = Math.max(0, all.length - tail.length);
+    digest.update(all, 0, settled);
+    System.arraycopy(all, settled, tail, 0, all.length - settled);
+    bytes += piece.size();
+    for (ByteBuffer buffer : piece.asReadOnlyByteBufferList()) {
+      while (buffer.hasRemaining()) {
+        channel.write(buffer);
+      }
+    }
+  }
+
+  void finish() throws CtlFailure, IOException {
+    if (bytes % BackupReader.UNIT_BYTES != BackupReader.HASH_BYTES) {
+      throw CtlFailure.of(
+          ExitStatus.INTERRUPTED, "sha256 checksum not found [bytes: %d]".formatted(bytes));
+    }
+    byte[] found = digest.digest();
+    if (!Arrays.equals(found, tail)) {
+      throw CtlFailure.of(ExitStatus.INTERRUPTED, BackupReader.mismatch(tail, found));
+    }
+    channel.force(true);
+    channel.close();
+    Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+    try (FileChannel folder = FileChannel.open(file.toAbsolutePath().getParent())) {
+      folder.force(true);
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    channel.close();
+    Files.deleteIfExists(part);
+  }
+}

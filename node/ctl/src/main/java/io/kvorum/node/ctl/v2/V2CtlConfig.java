@@ -1,0 +1,130 @@
+package io.kvorum.node.ctl.v2;
+
+import io.kvorum.node.ctl.client.ClientEndpoint;
+import io.kvorum.node.ctl.client.CtlConfig;
+import io.kvorum.node.ctl.client.SrvEndpoints;
+import io.kvorum.node.ctl.console.Console;
+import io.kvorum.node.ctl.console.ConsoleOutput;
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.ctl.console.PasswordPrompt;
+import io.kvorum.node.ctl.flags.FlagSpec;
+import io.kvorum.node.ctl.flags.FlagValues;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+
+/// What holds for every command of API v2.
+record V2CtlConfig(
+    List<String> endpoints,
+    boolean sync,
+    boolean debug,
+    String output,
+    Duration timeout,
+    Duration totalTimeout,
+    CtlConfig.Tls tls,
+    CtlConfig.Credentials credentials) {
+
+  private static final String PREFIX = "ETCDCTL_";
+  private static final String DEFAULT_ENDPOINTS = "http://127.0.0.1:2379,http://127.0.0.1:4001";
+  private static final List<String> FORMATS = List.of("simple", "extended", "json");
+
+  /// Flags that name endpoints, the first that is set counts; the later ones are of old.
+  private static final List<String> ENDPOINT_FLAGS = List.of("endpoints", "endpoint", "peers");
+
+  /// The flags of every command; they stand before it.
+  static final List<FlagSpec> FLAGS =
+      List.of(
+          FlagSpec.toggle("debug", "show each request as a curl command on stderr"),
+          FlagSpec.toggle("no-sync", "ask the endpoints as given, not those the cluster publishes"),
+          FlagSpec.text("output", "simple", "output format: simple, extended or json")
+              .withLetter('o'),
+          FlagSpec.text("endpoints", "", "members to ask (default " + DEFAULT_ENDPOINTS + ")"),
+          FlagSpec.text("endpoint", "", "old name of --endpoints"),
+          FlagSpec.text("peers", "", "old name of --endpoints").withLetter('C'),
+          FlagSpec.text("discovery-srv", "", "domain whose SRV records list the members")
+              .withLetter('D'),
+          FlagSpec.text("discovery-srv-name", "", "suffix of the names of these records"),
+          FlagSpec.toggle("insecure-discovery", "also take members that DNS lists without TLS"),
+          FlagSpec.text("cert-file", "", "the client's certificate (PEM)"),
+          FlagSpec.text("key-file", "", "the client's private key (PEM)"),
+          FlagSpec.text("ca-file", "", "verify servers with this bundle of CA certificates (PEM)"),
+          FlagSpec.text("username", "", "name[:password]; asks for the password when it is missing")
+              .withLetter('u'),
+          FlagSpec.duration("timeout", "2s", "how long one attempt to connect may take"),
+          FlagSpec.duration("total-timeout", "5s", "how long a command may take, watches apart"));
+
+  V2CtlConfig {
+    endpoints = List.copyOf(endpoints);
+  }
+
+  static V2CtlConfig of(FlagValues flags, Console console) throws CtlFailure, ConsoleOutput.Closed {
+    for (FlagSpec flag : FLAGS) {
+      String variable = PREFIX + flag.name().replace('-', '_').toUpperCase(Locale.ROOT);
+      String value = console.environment().getOrDefault(variable, "");
+      if (!value.isEmpty() && !flags.isSet(flag.name())) {
+        flags.set(flag, value, "environment variable " + variable);
+      }
+    }
+    List<String> found = SrvEndpoints.find(flags, console.errors());
+    return new V2CtlConfig(
+        found.isEmpty() ? endpoints(flags) : found,
+        !flags.on("no-sync"),
+        flags.on("debug"),
+        format(flags.text("output")),
+        flags.duration("timeout"),
+        flags.duration("total-timeout"),
+        new CtlConfig.Tls(
+            flags.text("cert-file"),
+            flags.text("key-file"),
+            flags.text("ca-file"),
+            false,
+            false,
+            SrvEndpoints.serverName(flags)),
+        credentials(flags.text("username"), console));
+  }
+
+  private static String format(String name) throws CtlFailure {
+    if (!FORMATS.contains(name)) {
+      throw CtlFailure.error("Unsupported output format: " + name);
+    }
+    return name;
+  }
+
+  private static List<String> endpoints(FlagValues flags) throws CtlFailure {
+    for (String flag : ENDPOINT_FLAGS) {
+      List<String> named = flags.list(flag);
+      if (!named.isEmpty()) {
+        return checked(named);
+      }
+    }
+    return List.of(DEFAULT_ENDPOINTS.split(",", -1));
+  }
+
+  /// URLs without a path; `host:port` alone is http.
+  private static List<String> checked(List<String> endpoints) throws CtlFailure {
+    for (String endpoint : endpoints) {
+      if (ClientEndpoint.parse(endpoint).isUnix()) {
+        throw CtlFailure.badArguments(
+            "%s: API v2 is not spoken on unix sockets here: use http://host:port"
+                .formatted(endpoint));
+      }
+    }
+    return endpoints.stream().map(V2CtlConfig::url).toList();
+  }
+
+  /// A base URL without the slash at its end.
+  static String url(String endpoint) {
+    String url = endpoint.contains("://") ? endpoint : "http://" + endpoint;
+    return url.endsWith("/") ? url.substring(0, url.length() - 1) : url;
+  }
+
+  private static CtlConfig.Credentials credentials(String user, Console console)
+      throws CtlFailure, ConsoleOutput.Closed {
+    int colon = user.indexOf(':');
+    if (user.isEmpty() || colon >= 0) {
+      return new CtlConfig.Credentials(
+          colon < 0 ? "" : user.substring(0, colon), user.substring(colon + 1));
+    }
+    return new CtlConfig.Credentials(user, PasswordPrompt.password(console));
+  }
+}

@@ -1,0 +1,56 @@
+package io.kvorum.node.ctl.v2;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.node.ctl.console.Console;
+import io.kvorum.node.ctl.console.ConsoleOutput;
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.ctl.flags.FlagValues;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/// One run of a command of API v2. Arguments are raw text, one character per byte.
+record V2Invocation(
+    V2CtlConfig settings, FlagValues flags, List<String> arguments, Console console) {
+
+  V2Invocation {
+    arguments = List.copyOf(arguments);
+  }
+
+  /// The first argument, which names a key.
+  String key() throws CtlFailure {
+    if (arguments.isEmpty()) {
+      throw CtlFailure.error("key required");
+    }
+    return arguments.getFirst();
+  }
+
+  /// The second argument, or all that comes on standard input.
+  String value() throws CtlFailure, IOException {
+    if (arguments.size() > 1) {
+      return arguments.get(1);
+    }
+    String read = new String(console.input().readAllBytes(), StandardCharsets.ISO_8859_1);
+    if (read.isEmpty()) {
+      throw CtlFailure.error("value required");
+    }
+    return read;
+  }
+
+  /// An argument as text.
+  String text(int index) {
+    return ByteString.copyFrom(arguments.get(index), StandardCharsets.ISO_8859_1).toStringUtf8();
+  }
+
+  V2Client client() throws CtlFailure, ConsoleOutput.Closed {
+    return V2Client.open(settings, console);
+  }
+
+  void print(V2KeyResponse event) throws ConsoleOutput.Closed {
+    event.print(settings.output(), console.output());
+  }
+
+  boolean plain() {
+    return settings.output().equals("simple");
+  }
+}

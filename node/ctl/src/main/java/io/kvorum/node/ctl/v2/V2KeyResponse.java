@@ -1,0 +1,64 @@
+package io.kvorum.node.ctl.v2;
+
+import com.google.gson.JsonObject;
+import io.kvorum.node.ctl.console.ConsoleOutput;
+import io.kvorum.node.ctl.format.GoJsonWriter;
+import org.jspecify.annotations.Nullable;
+
+/// What the store answers to a request for a key: what was done to which node, and the store's
+/// index at that time.
+record V2KeyResponse(
+    String action, V2ResponseNode node, @Nullable V2ResponseNode previous, long index) {
+
+  static V2KeyResponse of(JsonObject json, long index) {
+    return new V2KeyResponse(
+        json.get("action").getAsString(),
+        V2ResponseNode.of(json.getAsJsonObject("node")),
+        json.has("prevNode") ? V2ResponseNode.of(json.getAsJsonObject("prevNode")) : null,
+        index);
+  }
+
+  /// Prints it as `simple`, `extended` or `json`.
+  void print(String format, ConsoleOutput output) throws ConsoleOutput.Closed {
+    switch (format) {
+      case "extended" -> printExtended(output);
+      case "json" -> printJson(output);
+      default ->
+          output.line(
+              action.equals("delete") ? "PrevNode.Value: " + previousValue() : node.value());
+    }
+  }
+
+  private String previousValue() {
+    return previous == null ? "" : previous.value();
+  }
+
+  private void printExtended(ConsoleOutput output) throws ConsoleOutput.Closed {
+    output.line("Key: " + node.key());
+    output.line("Created-Index: " + node.createdIndex());
+    output.line("Modified-Index: " + node.modifiedIndex());
+    if (previous != null) {
+      output.line("PrevNode.Value: " + previous.value());
+    }
+    output.line("TTL: " + node.ttl());
+    output.line("Index: " + index);
+    if (!action.equals("delete")) {
+      output.line("");
+      output.line(node.value());
+    }
+  }
+
+  private void printJson(ConsoleOutput output) throws ConsoleOutput.Closed {
+    var json = new GoJsonWriter(output);
+    json.begin().name("action").text(action).name("node");
+    node.print(json);
+    json.name("prevNode");
+    if (previous == null) {
+      json.nothing();
+    } else {
+      previous.print(json);
+    }
+    json.end();
+    output.line("");
+  }
+}

@@ -1,0 +1,57 @@
+package io.kvorum.node.ctl.v3;
+
+import io.kvorum.node.ctl.client.ChannelFactory;
+import io.kvorum.node.ctl.client.ClientEndpoint;
+import io.kvorum.node.ctl.client.CtlConfig;
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.ctl.console.ExitStatus;
+import io.kvorum.node.net.dns.Hosts;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+
+/// The memory of a member's process, as its metrics tell.
+final class MemoryProbe {
+
+  private static final String METRIC = "process_resident_memory_bytes ";
+
+  private final CtlConfig settings;
+
+  MemoryProbe(CtlConfig settings) {
+    this.settings = settings;
+  }
+
+  /// 0 when it does not tell.
+  double residentBytes(ClientEndpoint endpoint) throws CtlFailure {
+    boolean secure = endpoint.secure() || settings.tls().wanted();
+    HttpClient.Builder builder =
+        HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .connectTimeout(settings.dialTimeout());
+    if (secure) {
+      builder.sslContext(ChannelFactory.context(settings.tls()));
+    }
+    URI address = URI.create((secure ? "https://" : "http://") + endpoint.authority() + "/metrics");
+    try (HttpClient client = builder.build()) {
+      HttpRequest request =
+          HttpRequest.newBuilder(Hosts.dialable(address))
+              .timeout(settings.commandTimeout())
+              .build();
+      return client
+          .send(request, HttpResponse.BodyHandlers.ofString())
+          .body()
+          .lines()
+          .filter(line -> line.startsWith(METRIC))
+          .mapToDouble(line -> Double.parseDouble(line.substring(METRIC.length())))
+          .findFirst()
+          .orElse(0);
+    } catch (IOException | NumberFormatException unreadable) {
+      return 0;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw CtlFailure.of(ExitStatus.INTERRUPTED, "interrupted");
+    }
+  }
+}

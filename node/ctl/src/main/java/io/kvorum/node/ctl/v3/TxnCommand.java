@@ -1,0 +1,125 @@
+package io.kvorum.node.ctl.v3;
+
+import io.kvorum.node.ctl.command.CommandParser;
+import io.kvorum.node.ctl.command.Invocation;
+import io.kvorum.node.ctl.command.ParsedCommand;
+import io.kvorum.node.ctl.command.Subcommand;
+import io.kvorum.node.ctl.console.ConsoleOutput;
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.ctl.console.LineReader;
+import io.kvorum.node.ctl.flags.FlagSpec;
+import io.kvorum.node.ctl.flags.FlagValues;
+import io.kvorum.node.ctl.flags.ShellWords;
+import io.kvorum.node.ctl.format.Printout;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.RequestOp;
+import io.kvorum.node.proto.etcd.TxnRequest;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+
+/// txn: compares, what to do when they hold and what else, read line by line.
+public final class TxnCommand {
+
+  public static final Subcommand TXN =
+      new Subcommand(
+          "txn",
+          "",
+          "do several things at once if comparisons hold",
+          """
+          Reads three groups of lines from standard input, an empty line ends each:
+          comparisons, requests when all hold, requests when one does not.
+            comparison: TARGET("key") OP "value", OP one of = != < >, TARGET one of
+                        version ver, create c, mod m, value val, lease (value in hexadecimal)
+            request:    get ..., put ..., del ... as on the command line\
+          """,
+          List.of(
+              FlagSpec.toggle("interactive", "print a prompt before each group").withLetter('i')),
+          TxnCommand::run);
+
+  private static final CommandParser REQUESTS =
+      new CommandParser(
+          List.of(KeyValueCommands.GET, KeyValueCommands.PUT, KeyValueCommands.DELETE), List.of());
+
+  private TxnCommand() {}
+
+  private static void run(Invocation invocation) throws CtlFailure, IOException {
+    if (!invocation.arguments().isEmpty()) {
+      throw CtlFailure.badArguments("txn command does not accept argument");
+    }
+    var lines = new LineReader(invocation.console().input());
+    var request = TxnRequest.newBuilder();
+    prompt(invocation, "compares:");
+    for (String line : group(lines)) {
+      request.addCompare(CompareParser.parse(line));
+    }
+    prompt(invocation, "success requests (get, put, del):");
+    for (String line : group(lines)) {
+      request.addSuccess(operation(line));
+    }
+    prompt(invocation, "failure requests (get, put, del):");
+    for (String line : group(lines)) {
+      request.addFailure(operation(line));
+    }
+    TxnRequest txn = request.build();
+    invocation.print(
+        new Printout.Txn(
+            invocation.client().write(channel -> KVGrpc.newBlockingStub(channel).txn(txn))));
+  }
+
+  private static void prompt(Invocation invocation, String text) throws ConsoleOutput.Closed {
+    if (invocation.flags().on("interactive")) {
+      invocation.console().output().line(text);
+      invocation.console().output().flush();
+    }
+  }
+
+  private static List<String> group(LineReader lines) throws CtlFailure, IOException {
+    var group = new ArrayList<String>();
+    while (true) {
+      String line = lines.next();
+      if (line == null) {
+        throw CtlFailure.invalidInput("EOF");
+      }
+      if (line.isBlank()) {
+        return group;
+      }
+      group.add(line.strip());
+    }
+  }
+
+  private static RequestOp operation(String line) throws CtlFailure, IOException {
+    List<String> words = ShellWords.split(line);
+    String shown = FlagValues.bytes(line).toStringUtf8();
+    if (words.size() < 2) {
+      throw CtlFailure.invalidInput("invalid txn compare request: " + shown);
+    }
+    if (REQUESTS.commands().stream().noneMatch(known -> known.path().equals(words.getFirst()))) {
+      throw CtlFailure.invalidInput("invalid txn request: " + shown);
+    }
+    CommandParser.Request parsed;
+    try {
+      parsed = REQUESTS.parse(words);
+    } catch (CtlFailure e) {
+      throw CtlFailure.invalidInput("invalid txn request: " + shown + " (" + e.text() + ")");
+    }
+    if (!(parsed instanceof CommandParser.Request.Run(ParsedCommand request))) {
+      throw CtlFailure.invalidInput("invalid txn request: " + shown);
+    }
+    var op = RequestOp.newBuilder();
+    switch (request.command().path()) {
+      case "get" ->
+          op.setRequestRange(KeyValueCommands.rangeRequest(request.flags(), request.arguments()));
+      case "put" ->
+          op.setRequestPut(
+              KeyValueCommands.putRequest(
+                  request.flags(), request.arguments(), InputStream.nullInputStream()));
+      case "del" ->
+          op.setRequestDeleteRange(
+              KeyValueCommands.deleteRequest(request.flags(), request.arguments()));
+      default -> throw new IllegalStateException("not one of the requests: " + request);
+    }
+    return op.build();
+  }
+}

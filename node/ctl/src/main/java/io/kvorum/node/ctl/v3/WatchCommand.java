@@ -1,0 +1,150 @@
+package io.kvorum.node.ctl.v3;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.node.ctl.command.CommandParser;
+import io.kvorum.node.ctl.command.Invocation;
+import io.kvorum.node.ctl.command.ParsedCommand;
+import io.kvorum.node.ctl.command.Subcommand;
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.ctl.console.LineReader;
+import io.kvorum.node.ctl.flags.FlagSpec;
+import io.kvorum.node.ctl.flags.FlagValues;
+import io.kvorum.node.ctl.flags.ShellWords;
+import io.kvorum.node.proto.etcd.WatchCreateRequest;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+
+/// watch: prints changes as they happen, and may run a command for each.
+public final class WatchCommand {
+
+  public static final Subcommand WATCH =
+      new Subcommand(
+          "watch",
+          "[KEY [END]] [-- COMMAND ...]",
+          "print changes as they happen",
+          """
+          COMMAND runs for each change, with ETCD_WATCH_REVISION, ETCD_WATCH_EVENT_TYPE,
+          ETCD_WATCH_KEY and ETCD_WATCH_VALUE in its environment. KEY and END may also come from
+          ETCDCTL_WATCH_KEY and ETCDCTL_WATCH_RANGE_END. With -i, lines on standard input start
+          watches ("watch KEY ...") or ask for the current revision ("progress").\
+          """,
+          List.of(
+              FlagSpec.toggle("prefix", "all keys that begin with KEY"),
+              FlagSpec.number("rev", "start with the changes of this revision; 0: from now on"),
+              FlagSpec.toggle("prev-kv", "print what each key held before"),
+              FlagSpec.toggle(
+                  "progress-notify", "print the revision when nothing happens for long"),
+              FlagSpec.toggle("interactive", "read watches from standard input").withLetter('i')),
+          WatchCommand::run);
+
+  private static final String KEY = "ETCDCTL_WATCH_KEY";
+  private static final String END = "ETCDCTL_WATCH_RANGE_END";
+  private static final CommandParser LINES = new CommandParser(List.of(WATCH), List.of());
+
+  private WatchCommand() {}
+
+  private static void run(Invocation invocation) throws CtlFailure, IOException {
+    var session = new WatchSession(invocation);
+    if (invocation.flags().on("interactive")) {
+      Thread.ofVirtual().start(() -> readLines(invocation, session));
+    } else {
+      session.offer(
+          new WatchSession.Input.Start(
+              watcher(
+                  invocation.flags(),
+                  invocation.argumentsBeforeDash(),
+                  invocation.argumentsBehindDash(),
+                  invocation.console().environment())));
+    }
+    session.run();
+  }
+
+  private static void readLines(Invocation invocation, WatchSession session) {
+    var lines = new LineReader(invocation.console().input());
+    CtlFailure end;
+    try {
+      while (true) {
+        String line = lines.next();
+        if (line == null) {
+          end = CtlFailure.invalidInput("Error reading watch request line: EOF");
+          break;
+        }
+        session.offer(input(ShellWords.split(line), invocation.console().environment()));
+      }
+    } catch (CtlFailure e) {
+      end = e;
+    } catch (IOException e) {
+      end = CtlFailure.invalidInput("Error reading watch request line: " + e.getMessage());
+    }
+    session.offer(new WatchSession.Input.End(end));
+  }
+
+  private static WatchSession.Input input(List<String> words, Map<String, String> environment)
+      throws CtlFailure {
+    String first = words.isEmpty() ? "" : FlagValues.bytes(words.getFirst()).toStringUtf8();
+    if (first.equals("progress")) {
+      return new WatchSession.Input.Progress();
+    }
+    if (!first.equals("watch")) {
+      return new WatchSession.Input.Complaint(
+          "Invalid command " + first + " (only support watch and progress)");
+    }
+    boolean keyKnown = !environment.getOrDefault(KEY, "").isEmpty();
+    if (words.size() < 2 && !keyKnown) {
+      return new WatchSession.Input.Complaint(
+          "Invalid command watch (command type or key is not provided)");
+    }
+    if (!(LINES.parse(words) instanceof CommandParser.Request.Run(ParsedCommand line))) {
+      return new WatchSession.Input.Complaint("watch " + WATCH.arguments());
+    }
+    return new WatchSession.Input.Start(
+        watcher(
+            line.flags(),
+            line.arguments().subList(0, line.beforeDash()),
+            line.arguments().subList(line.beforeDash(), line.arguments().size()),
+            environment));
+  }
+
+  private static WatchSession.Watcher watcher(
+      FlagValues flags,
+      List<ByteString> arguments,
+      List<ByteString> command,
+      Map<String, String> environment)
+      throws CtlFailure {
+    List<ByteString> keys = arguments;
+    String key = environment.getOrDefault(KEY, "");
+    String end = environment.getOrDefault(END, "");
+    if (!key.isEmpty()) {
+      if (!arguments.isEmpty()) {
+        throw CtlFailure.badArguments(
+            "bad number of arguments (found conflicting environment key)");
+      }
+      keys =
+          end.isEmpty()
+              ? List.of(FlagValues.bytes(key))
+              : List.of(FlagValues.bytes(key), FlagValues.bytes(end));
+    }
+    if (keys.isEmpty() || keys.size() > 2) {
+      throw CtlFailure.badArguments("bad number of arguments");
+    }
+    boolean prefix = flags.on("prefix");
+    if (prefix && keys.size() == 2) {
+      throw CtlFailure.badArguments("`range_end` and `--prefix` are mutually exclusive");
+    }
+    var range =
+        prefix
+            ? KeyValueCommands.prefix(keys.getFirst())
+            : new KeyValueCommands.Range(
+                keys.getFirst(), keys.size() == 2 ? keys.get(1) : ByteString.EMPTY);
+    var request =
+        WatchCreateRequest.newBuilder()
+            .setKey(range.key())
+            .setRangeEnd(range.end())
+            .setStartRevision(flags.number("rev"))
+            .setPrevKv(flags.on("prev-kv"))
+            .setProgressNotify(flags.on("progress-notify"));
+    return new WatchSession.Watcher(
+        request.build(), command.stream().map(ByteString::toStringUtf8).toList());
+  }
+}
