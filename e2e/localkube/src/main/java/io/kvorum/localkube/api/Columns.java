@@ -243,7 +243,7 @@ final class Columns {
   }
 
   private static Column selector() {
-    return Column.of("Selector", o -> orNone(Scales.text(o.path("spec").path("selector")))).wide();
+    return Column.of("Selector", o -> orNone(Selector.format(o.path("spec").path("selector")))).wide();
   }
 
   private static List<Column> events(String about, String message) {

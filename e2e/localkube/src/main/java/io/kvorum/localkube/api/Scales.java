@@ -57,33 +57,9 @@ final class Scales {
 
   private static String selector(ObjectNode object, ResourceType type) {
     if (type.custom() == null) {
-      return text(object.path("spec").path("selector"));
+      return Selector.format(object.path("spec").path("selector"));
     }
     String path = Json.text(type.custom().scale(), "labelSelectorPath").replaceFirst("^\\.", "");
     return path.isEmpty() ? "" : Json.text(object, path.split("\\."));
-  }
-
-  /// A LabelSelector as one writes it on a command line.
-  static String text(JsonNode selector) {
-    var text = new StringBuilder();
-    Json.fields(selector, "matchLabels")
-        .forEach(each -> part(text, each.getKey() + "=" + each.getValue().asText()));
-    for (JsonNode each : Json.items(selector, "matchExpressions")) {
-      String key = Json.text(each, "key");
-      String values = "(" + String.join(",", Json.texts(each, "values")) + ")";
-      part(
-          text,
-          switch (Json.text(each, "operator")) {
-            case "In" -> key + " in " + values;
-            case "NotIn" -> key + " notin " + values;
-            case "DoesNotExist" -> "!" + key;
-            default -> key;
-          });
-    }
-    return text.toString();
-  }
-
-  private static void part(StringBuilder text, String part) {
-    text.append(text.isEmpty() ? "" : ",").append(part);
   }
 }

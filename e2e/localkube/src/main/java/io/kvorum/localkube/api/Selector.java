@@ -5,6 +5,7 @@ import io.kvorum.localkube.json.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -74,6 +75,25 @@ public final class Selector {
           new Requirement(each.getKey(), false, false, List.of(each.getValue().asText())));
     }
     return new Selector(requirements, List.of());
+  }
+
+  /// Formats a LabelSelector object in the syntax of `kubectl --selector`.
+  public static String format(JsonNode labelSelector) {
+    var text = new StringJoiner(",");
+    Json.fields(labelSelector, "matchLabels")
+        .forEach(each -> text.add(each.getKey() + "=" + each.getValue().asText()));
+    for (JsonNode each : Json.items(labelSelector, "matchExpressions")) {
+      String key = Json.text(each, "key");
+      String values = "(" + String.join(",", Json.texts(each, "values")) + ")";
+      text.add(
+          switch (Json.text(each, "operator")) {
+            case "In" -> key + " in " + values;
+            case "NotIn" -> key + " notin " + values;
+            case "DoesNotExist" -> "!" + key;
+            default -> key;
+          });
+    }
+    return text.toString();
   }
 
   public boolean selects(JsonNode object) {

@@ -171,7 +171,7 @@ final class ConformanceTest {
       timeouts++;
       return List.of();
     }
-    return known.unexplained(Difference.between(steps, theirs.orElseThrow(), ours));
+    return Difference.unexplained(Difference.between(steps, theirs.orElseThrow(), ours), known);
   }
 
   /// Leaves out steps as long as a difference remains.

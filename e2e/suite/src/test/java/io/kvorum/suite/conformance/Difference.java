@@ -54,6 +54,25 @@ record Difference(Step step, String etcd, String kvorum) {
     return differences;
   }
 
+  /// The differences that no known row explains. If a row explains that one server refused what the
+  /// other did, their contents differ from then on, so only the earlier answers count.
+  static List<Difference> unexplained(List<Difference> differences, KnownDifferences known) {
+    var unexplained = new ArrayList<Difference>();
+    for (Difference difference : differences) {
+      if (known.rows().stream().noneMatch(difference::isExplainedBy)) {
+        unexplained.add(difference);
+      } else if (difference.parts()) {
+        unexplained.removeIf(earlier -> earlier.step() instanceof Step.Watch);
+        return unexplained;
+      }
+    }
+    return unexplained;
+  }
+
+  private boolean isExplainedBy(KnownDifferences.Row row) {
+    return row.explains(step.toString(), etcd, kvorum);
+  }
+
   /// Whether one did what the other refused.
   boolean parts() {
     return refused(etcd) != refused(kvorum);

@@ -4,7 +4,6 @@ import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -24,10 +23,6 @@ public record KnownDifferences(List<Row> rows) {
       return operation.matcher(what).find()
           && etcd.matcher(theirs).find()
           && kvorum.matcher(ours).find();
-    }
-
-    private boolean explains(Difference difference) {
-      return explains(difference.step().toString(), difference.etcd(), difference.kvorum());
     }
   }
 
@@ -53,20 +48,5 @@ public record KnownDifferences(List<Row> rows) {
   /// A vertical line would end the cell, so the table writes it as an entity.
   private static Pattern pattern(String cell) {
     return Pattern.compile(cell.replace("&#124;", "|"));
-  }
-
-  /// What no row explains. Where a row explains that one server refused what the other did, their
-  /// contents differ from there on, and only the answers before it count.
-  List<Difference> unexplained(List<Difference> differences) {
-    var unexplained = new ArrayList<Difference>();
-    for (Difference difference : differences) {
-      if (rows.stream().noneMatch(row -> row.explains(difference))) {
-        unexplained.add(difference);
-      } else if (difference.parts()) {
-        unexplained.removeIf(earlier -> earlier.step() instanceof Step.Watch);
-        return unexplained;
-      }
-    }
-    return unexplained;
   }
 }
