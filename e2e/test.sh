@@ -162,7 +162,7 @@ choose_kubernetes() {
   for name in "${!place[@]}"; do
     arguments+=("-Dsuite.$name=${place[$name]}")
   done
-  [ ${#names[@]} -gt 0 ] || mapfile -t names < <(grep -rlx @Scenario "$root/e2e/suite/src" | sed 's,.*/,,; s,\.java$,,')
+  [ ${#names[@]} -gt 0 ] || mapfile -t names < <(grep -rlx @AnyKubernetes "$root/e2e/suite/src" | sed 's,.*/,,; s,\.java$,,')
 }
 
 run_tests() {

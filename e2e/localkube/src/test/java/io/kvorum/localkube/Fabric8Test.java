@@ -1,5 +1,7 @@
 package io.kvorum.localkube;
 
+import io.kvorum.localkube.cluster.LocalKube;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

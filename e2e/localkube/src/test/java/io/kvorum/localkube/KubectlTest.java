@@ -1,5 +1,7 @@
 package io.kvorum.localkube;
 
+import io.kvorum.localkube.cluster.LocalKube;
+
 import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.Program;
 import java.nio.file.Files;

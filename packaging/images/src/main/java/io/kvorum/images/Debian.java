@@ -45,9 +45,9 @@ final class Debian {
   private final Map<String, Listing> listings = new HashMap<>();
 
   /// Packages stay in `downloads` for later runs.
-  Debian(String mirror, Platform platform, Path downloads) throws Failure {
+  Debian(String mirror, Platform platform, Path downloads) throws ImageBuildException {
     if (!mirror.matches("(https|file):.*")) {
-      throw new Failure(
+      throw new ImageBuildException(
           "--mirror %s: anybody on the way could change its packages; use an https: or file: URL"
               .formatted(mirror));
     }
@@ -63,7 +63,7 @@ final class Debian {
     }
     Listing listing = listings.get(name);
     if (listing == null) {
-      throw new Failure("%s has no package %s for %s".formatted(mirror, name, platform));
+      throw new ImageBuildException("%s has no package %s for %s".formatted(mirror, name, platform));
     }
     Path file = downloads.resolve(name + "_" + platform + ".deb");
     if (!fits(file, listing)) {
@@ -74,7 +74,7 @@ final class Debian {
         throw unreachable(url, e);
       }
       if (!fits(file, listing)) {
-        throw new Failure(url + " does not have the checksum that the mirror's index names");
+        throw new ImageBuildException(url + " does not have the checksum that the mirror's index names");
       }
     }
     return new DebianPackage(name, listing.paragraph(), file);
@@ -123,8 +123,8 @@ final class Debian {
     return new BufferedInputStream(connection.getInputStream());
   }
 
-  private static Failure unreachable(String url, Exception cause) {
-    return new Failure(
+  private static ImageBuildException unreachable(String url, Exception cause) {
+    return new ImageBuildException(
         "cannot fetch %s (%s). Name a mirror of Debian that this machine reaches with --mirror URL"
             .formatted(url, cause),
         cause);

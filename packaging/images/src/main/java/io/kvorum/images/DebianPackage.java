@@ -26,7 +26,7 @@ record DebianPackage(String name, String description, Path file) {
         }
       }
     }
-    throw new Failure(file + " has no data.tar.xz");
+    throw new ImageBuildException(file + " has no data.tar.xz");
   }
 
   private void unpack(InputStream data, Path folder, Predicate<String> wanted) throws IOException {
@@ -38,7 +38,7 @@ record DebianPackage(String name, String description, Path file) {
       }
       Path linked = target.resolveSibling(entry.getLinkName()).normalize();
       if (!target.startsWith(folder) || !linked.startsWith(folder)) {
-        throw new Failure(file + " has an entry that leads out of it: " + entry.getName());
+        throw new ImageBuildException(file + " has an entry that leads out of it: " + entry.getName());
       }
       if (entry.isSymbolicLink()) {
         Files.createDirectories(target.getParent());

@@ -57,7 +57,7 @@ final class Folders {
 
   static void makeExecutable(Path file) throws IOException {
     if (!file.toFile().setExecutable(true, false)) {
-      throw new Failure("cannot make " + file + " executable");
+      throw new ImageBuildException("cannot make " + file + " executable");
     }
   }
 }

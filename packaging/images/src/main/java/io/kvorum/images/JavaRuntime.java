@@ -54,6 +54,6 @@ final class JavaRuntime {
     words.addAll(source);
     words.addAll(List.of("--add-modules", MODULES, "--no-header-files", "--no-man-pages"));
     words.addAll(List.of("--output", runtime.toString()));
-    Command.run("link a Java runtime with the JDK in " + System.getProperty("java.home"), words);
+    Subprocess.run("link a Java runtime with the JDK in " + System.getProperty("java.home"), words);
   }
 }

@@ -125,7 +125,7 @@ public final class Main implements Callable<Integer> {
           if (!(failure instanceof IOException)) {
             throw failure;
           }
-          Object words = failure instanceof Failure ? failure.getMessage() : failure;
+          Object words = failure instanceof ImageBuildException ? failure.getMessage() : failure;
           line.getErr().println("kvorum: " + words);
           return 1;
         });
@@ -198,7 +198,7 @@ public final class Main implements Callable<Integer> {
         Archive archive = archive(image, platform);
         Path file = archive.file();
         if (Files.notExists(file)) {
-          throw new Failure(file + " is not there. Build it, or leave it out by --platform");
+          throw new ImageBuildException(file + " is not there. Build it, or leave it out by --platform");
         }
         Path here = Path.of("").toAbsolutePath();
         Path shown = file.startsWith(here) ? here.relativize(file) : file;
@@ -218,11 +218,11 @@ public final class Main implements Callable<Integer> {
     }
   }
 
-  private ImageReference target(String prefix, Image image) throws Failure {
+  private ImageReference target(String prefix, Image image) throws ImageBuildException {
     try {
       return ImageReference.parse(prefix.replaceFirst("/$", "") + "/" + image + ":" + version);
     } catch (InvalidImageReferenceException e) {
-      throw new Failure(
+      throw new ImageBuildException(
           "--push takes a registry and a prefix, as registry.example.org/team, not " + prefix, e);
     }
   }

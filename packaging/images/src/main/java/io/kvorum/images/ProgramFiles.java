@@ -101,14 +101,14 @@ record ProgramFiles(Path project, Path built) {
       found.forEach(jars::add);
     }
     if (jars.size() != 1) {
-      throw new Failure(
+      throw new ImageBuildException(
           "the build has %d jars %s, not one: %s. Run mvn clean, then try again"
               .formatted(jars.size(), library.jar(), jars));
     }
     try (var jar = new ZipFile(jars.getFirst().toFile())) {
       ZipEntry entry = jar.getEntry(library.entry());
       if (entry == null) {
-        throw new Failure(jars.getFirst() + " has no " + library.entry());
+        throw new ImageBuildException(jars.getFirst() + " has no " + library.entry());
       }
       try (InputStream in = jar.getInputStream(entry)) {
         Folders.write(folder.resolve(Path.of(library.entry()).getFileName()), in);
@@ -131,6 +131,6 @@ record ProgramFiles(Path project, Path built) {
     words.add(project.resolve("packaging/images/finish.sh").toString());
     words.addAll(List.of(root.toString(), "/" + Image.HOME, training.toString()));
     words.addAll(image.programs());
-    Command.run("make the start-up caches of " + image + " (--training none does without)", words);
+    Subprocess.run("make the start-up caches of " + image + " (--training none does without)", words);
   }
 }

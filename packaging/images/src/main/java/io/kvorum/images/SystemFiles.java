@@ -88,7 +88,7 @@ final class SystemFiles {
       }
       store.store(out, null);
     } catch (GeneralSecurityException e) {
-      throw new Failure("cannot read the certificates of Debian's ca-certificates: " + e, e);
+      throw new ImageBuildException("cannot read the certificates of Debian's ca-certificates: " + e, e);
     }
     Folders.delete(root.resolve(AUTHORITIES));
   }
@@ -107,13 +107,13 @@ final class SystemFiles {
       String loader = root.resolve(platform.loader()).toString();
       String task = "load " + root.relativize(file) + " with the image's libraries";
       Optional<String> foreign =
-          Command.run(
+          Subprocess.run(
                   task + remedy, List.of(loader, "--library-path", path, "--list", file.toString()))
               .lines()
               .filter(line -> line.contains(" => ") && !line.contains(" => " + root))
               .findFirst();
       if (foreign.isPresent()) {
-        throw new Failure("cannot " + task + ", which lack " + foreign.get().strip() + remedy);
+        throw new ImageBuildException("cannot " + task + ", which lack " + foreign.get().strip() + remedy);
       }
     }
   }

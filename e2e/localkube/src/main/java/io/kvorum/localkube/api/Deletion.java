@@ -4,8 +4,8 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.store.ObjectStore;
-import io.kvorum.localkube.store.Outcome;
-import io.kvorum.localkube.store.Stored;
+import io.kvorum.localkube.store.WriteResult;
+import io.kvorum.localkube.store.StoredObject;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -16,9 +16,9 @@ final class Deletion {
   private static final int MAX_ATTEMPTS = 8;
 
   private final ObjectStore store;
-  private final Rules rules;
+  private final AdmissionRules rules;
 
-  Deletion(ObjectStore store, Rules rules) {
+  Deletion(ObjectStore store, AdmissionRules rules) {
     this.store = store;
     this.rules = rules;
   }
@@ -29,9 +29,9 @@ final class Deletion {
   /// @param gone true when it is removed already
   record Result(ObjectNode object, boolean gone) {}
 
-  Result delete(Target target, DeleteOptions options) {
+  Result delete(ObjectRef target, DeleteOptions options) {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      Stored live =
+      StoredObject live =
           store
               .get(target.key())
               .orElseThrow(() -> ApiException.notFound(target.type(), target.name()));
@@ -41,11 +41,11 @@ final class Deletion {
       if (options.dryRun() || (!gone && Json.same(marked, live.object()))) {
         return new Result(marked, false);
       }
-      Outcome outcome =
+      WriteResult outcome =
           gone
               ? store.delete(live.key(), live.version())
               : store.replace(live.key(), live.version(), marked);
-      if (outcome instanceof Outcome.Done done) {
+      if (outcome instanceof WriteResult.Done done) {
         rules.changed(target.type());
         return new Result(done.stored().object(), gone);
       }
@@ -54,7 +54,7 @@ final class Deletion {
         target.type(), target.name(), "the object changes faster than it can be deleted");
   }
 
-  private static void checkPreconditions(Stored live, Target target, DeleteOptions options) {
+  private static void checkPreconditions(StoredObject live, ObjectRef target, DeleteOptions options) {
     String why = "";
     if (!options.uid().isEmpty() && !options.uid().equals(live.uid())) {
       why =
@@ -76,7 +76,7 @@ final class Deletion {
   }
 
   /// The object with its deletion requested.
-  private static ObjectNode marked(ObjectNode object, Target target, DeleteOptions options) {
+  private static ObjectNode marked(ObjectNode object, ObjectRef target, DeleteOptions options) {
     ObjectNode metadata = Json.with(object, "metadata");
     long grace = grace(object, target, options);
     boolean again = metadata.has("deletionTimestamp");
@@ -96,7 +96,7 @@ final class Deletion {
   }
 
   /// Only Pods take their time, and only those that may be running.
-  private static long grace(ObjectNode object, Target target, DeleteOptions options) {
+  private static long grace(ObjectNode object, ObjectRef target, DeleteOptions options) {
     String phase = Json.text(object, "status", "phase");
     boolean running =
         target.type().qualified().equals("pods")
@@ -112,7 +112,7 @@ final class Deletion {
         : Json.number(object, 30, "spec", "terminationGracePeriodSeconds");
   }
 
-  private static void finalizers(ObjectNode metadata, Target target, DeleteOptions options) {
+  private static void finalizers(ObjectNode metadata, ObjectRef target, DeleteOptions options) {
     switch (options.propagation()) {
       case BACKGROUND -> {}
       case FOREGROUND -> add(metadata, "foregroundDeletion");

@@ -11,9 +11,9 @@ public final class Disruptions {
   /// What a budget allows at the moment.
   public record Budget(long expected, long desired, long healthy, long allowed) {}
 
-  private final Api api;
+  private final ResourceApi api;
 
-  public Disruptions(Api api) {
+  public Disruptions(ResourceApi api) {
     this.api = api;
   }
 

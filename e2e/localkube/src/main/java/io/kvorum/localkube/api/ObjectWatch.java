@@ -2,9 +2,9 @@ package io.kvorum.localkube.api;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
-import io.kvorum.localkube.store.Change;
-import io.kvorum.localkube.store.Stored;
-import io.kvorum.localkube.store.Watch;
+import io.kvorum.localkube.store.ObjectChange;
+import io.kvorum.localkube.store.StoredObject;
+import io.kvorum.localkube.store.StoreWatch;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -21,13 +21,13 @@ public final class ObjectWatch implements AutoCloseable {
   /// @param type ADDED, MODIFIED or DELETED
   public record Event(String type, ObjectNode object, long version) {}
 
-  private final Watch watch;
+  private final StoreWatch watch;
   private final ResourceType type;
   private final Selector selector;
   private final Deque<Event> first = new ArrayDeque<>();
   private long seen;
 
-  ObjectWatch(Watch watch, ResourceType type, Selector selector, List<Stored> present, long seen) {
+  ObjectWatch(StoreWatch watch, ResourceType type, Selector selector, List<StoredObject> present, long seen) {
     this.watch = watch;
     this.type = type;
     this.selector = selector;
@@ -44,7 +44,7 @@ public final class ObjectWatch implements AutoCloseable {
     }
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     while (true) {
-      Change change = watch.poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);
+      ObjectChange change = watch.poll(end - System.nanoTime(), TimeUnit.NANOSECONDS);
       if (change == null) {
         return null;
       }
@@ -71,9 +71,9 @@ public final class ObjectWatch implements AutoCloseable {
     watch.close();
   }
 
-  private @Nullable Event event(Change change) {
-    Stored before = fitting(change.before());
-    Stored after = fitting(change.after());
+  private @Nullable Event event(ObjectChange change) {
+    StoredObject before = fitting(change.before());
+    StoredObject after = fitting(change.after());
     if (after != null) {
       return new Event(before == null ? "ADDED" : "MODIFIED", show(after), change.version());
     }
@@ -85,11 +85,11 @@ public final class ObjectWatch implements AutoCloseable {
     return new Event("DELETED", last, change.version());
   }
 
-  private ObjectNode show(Stored stored) {
+  private ObjectNode show(StoredObject stored) {
     return Conversion.show(stored.object(), type);
   }
 
-  private @Nullable Stored fitting(@Nullable Stored stored) {
+  private @Nullable StoredObject fitting(@Nullable StoredObject stored) {
     return stored != null && selector.selects(show(stored)) ? stored : null;
   }
 }

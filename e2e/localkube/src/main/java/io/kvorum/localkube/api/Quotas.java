@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.schema.Quantity;
 import io.kvorum.localkube.store.ObjectStore;
-import io.kvorum.localkube.store.Stored;
+import io.kvorum.localkube.store.StoredObject;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +27,7 @@ final class Quotas {
     if (!type.namespaced()) {
       return;
     }
-    for (Stored quota : store.list("resourcequotas", namespace).items()) {
+    for (StoredObject quota : store.list("resourcequotas", namespace).items()) {
       for (Map.Entry<String, JsonNode> limit : Json.fields(quota.object(), "spec", "hard")) {
         String refusal =
             refusal(
@@ -48,13 +48,13 @@ final class Quotas {
       Map.Entry<String, JsonNode> limit,
       ResourceType type,
       ObjectNode object,
-      List<Stored> there) {
+      List<StoredObject> there) {
     String resource = limit.getKey();
     List<JsonNode> asked = amounts(resource, type, object);
     BigDecimal more = sum(asked);
     BigDecimal used = BigDecimal.ZERO;
     boolean isNew = true;
-    for (Stored other : there) {
+    for (StoredObject other : there) {
       BigDecimal taken = sum(amounts(resource, type, other.object()));
       used = used.add(taken);
       if (other.key().name().equals(Json.text(object, "metadata", "name"))) {

@@ -6,7 +6,7 @@ import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.schema.FieldError;
 import io.kvorum.localkube.schema.Quantity;
 import io.kvorum.localkube.store.ObjectStore;
-import io.kvorum.localkube.store.Stored;
+import io.kvorum.localkube.store.StoredObject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -92,7 +92,7 @@ final class VolumeRules {
       String name = Json.text(claim, "spec", "storageClassName");
       return store.list("storageclasses.storage.k8s.io", "").items().stream()
           .filter(each -> each.key().name().equals(name))
-          .map(Stored::object)
+          .map(StoredObject::object)
           .anyMatch(each -> Json.flag(each, "allowVolumeExpansion"));
     }
 

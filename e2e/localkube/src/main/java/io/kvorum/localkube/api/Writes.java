@@ -13,10 +13,10 @@ import io.kvorum.localkube.patch.StrategicPatch;
 import io.kvorum.localkube.schema.Defaulting;
 import io.kvorum.localkube.schema.FieldError;
 import io.kvorum.localkube.schema.Pruning;
-import io.kvorum.localkube.store.Key;
+import io.kvorum.localkube.store.ObjectKey;
 import io.kvorum.localkube.store.ObjectStore;
-import io.kvorum.localkube.store.Outcome;
-import io.kvorum.localkube.store.Stored;
+import io.kvorum.localkube.store.WriteResult;
+import io.kvorum.localkube.store.StoredObject;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -37,9 +37,9 @@ final class Writes {
           + " again";
 
   private final ObjectStore store;
-  private final Rules rules;
+  private final AdmissionRules rules;
 
-  Writes(ObjectStore store, Rules rules) {
+  Writes(ObjectStore store, AdmissionRules rules) {
     this.store = store;
     this.rules = rules;
   }
@@ -77,7 +77,7 @@ final class Writes {
       ManagedFields.recordUpdate(null, object, type.schema(), manager(type, "", options));
     }
     String name = Json.text(object, "metadata", "name");
-    var key = new Key(type.storage(), type.namespaced() ? namespace : "", name);
+    var key = new ObjectKey(type.storage(), type.namespaced() ? namespace : "", name);
     if (options.dryRun()) {
       if (store.get(key).isPresent()) {
         throw ApiException.alreadyExists(type, name);
@@ -85,17 +85,17 @@ final class Writes {
       return object;
     }
     return switch (store.create(key, object)) {
-      case Outcome.Done done -> {
+      case WriteResult.Done done -> {
         rules.created(type, done.stored().object());
         yield done.stored().object();
       }
-      case Outcome.Stale _ -> throw ApiException.alreadyExists(type, name);
+      case WriteResult.Stale _ -> throw ApiException.alreadyExists(type, name);
     };
   }
 
   // ---- update ----
 
-  ObjectNode update(Target target, ObjectNode body, WriteOptions options) {
+  ObjectNode update(ObjectRef target, ObjectNode body, WriteOptions options) {
     ObjectNode object = decode(body, target.type(), options);
     String name = Json.text(object, "metadata", "name");
     if (!name.equals(target.name())) {
@@ -134,7 +134,7 @@ final class Writes {
   }
 
   /// Changes an object by a function of its present state; for controllers.
-  ObjectNode modify(Target target, UnaryOperator<ObjectNode> change, WriteOptions options) {
+  ObjectNode modify(ObjectRef target, UnaryOperator<ObjectNode> change, WriteOptions options) {
     return retrying(
         target,
         MAX_ATTEMPTS,
@@ -143,7 +143,7 @@ final class Writes {
 
   // ---- patch ----
 
-  ObjectNode patch(Target target, Patch patch, WriteOptions options) {
+  ObjectNode patch(ObjectRef target, Patch patch, WriteOptions options) {
     if (patch instanceof Patch.Apply apply) {
       return apply(target, apply, options);
     }
@@ -159,7 +159,7 @@ final class Writes {
         });
   }
 
-  private static ObjectNode patched(ObjectNode live, Patch patch, Target target) {
+  private static ObjectNode patched(ObjectNode live, Patch patch, ObjectRef target) {
     try {
       JsonNode result =
           switch (patch) {
@@ -183,7 +183,7 @@ final class Writes {
     }
   }
 
-  private ObjectNode apply(Target target, Patch.Apply apply, WriteOptions options) {
+  private ObjectNode apply(ObjectRef target, Patch.Apply apply, WriteOptions options) {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       ObjectNode applied = decode(apply.body().deepCopy(), target.type(), options);
       Json.with(applied, "metadata").put("name", target.name());
@@ -192,7 +192,7 @@ final class Writes {
         Json.with(applied, "metadata").put("namespace", target.namespace());
       }
       Conversion.keep(applied, target.type(), target.type().storedVersion());
-      Optional<Stored> live = store.get(target.key());
+      Optional<StoredObject> live = store.get(target.key());
       Optional<ObjectNode> done =
           live.isPresent()
               ? applyOn(live.get(), target, applied, apply.force(), options)
@@ -205,7 +205,7 @@ final class Writes {
   }
 
   private ObjectNode applyNew(
-      Target target, ObjectNode applied, boolean force, WriteOptions options) {
+      ObjectRef target, ObjectNode applied, boolean force, WriteOptions options) {
     if (!target.subresource().isEmpty()) {
       throw ApiException.notFound(target.type(), target.name());
     }
@@ -219,7 +219,7 @@ final class Writes {
   }
 
   private Optional<ObjectNode> applyOn(
-      Stored live, Target target, ObjectNode applied, boolean force, WriteOptions options) {
+      StoredObject live, ObjectRef target, ObjectNode applied, boolean force, WriteOptions options) {
     checkPreconditions(applied, live, target);
     Manager manager = manager(target.type(), target.subresource(), options);
     ObjectNode object = merged(live.object(), target, applied, manager, force);
@@ -228,7 +228,7 @@ final class Writes {
 
   private static ObjectNode merged(
       @Nullable ObjectNode live,
-      Target target,
+      ObjectRef target,
       ObjectNode applied,
       Manager manager,
       boolean force) {
@@ -247,12 +247,12 @@ final class Writes {
 
   /// One attempt to change a live object; empty when somebody else was faster.
   private interface Attempt {
-    Optional<ObjectNode> on(Stored live);
+    Optional<ObjectNode> on(StoredObject live);
   }
 
-  private ObjectNode retrying(Target target, int attempts, Attempt attempt) {
+  private ObjectNode retrying(ObjectRef target, int attempts, Attempt attempt) {
     for (int i = 0; i < attempts; i++) {
-      Stored live =
+      StoredObject live =
           store
               .get(target.key())
               .orElseThrow(() -> ApiException.notFound(target.type(), target.name()));
@@ -265,7 +265,7 @@ final class Writes {
   }
 
   private Optional<ObjectNode> replace(
-      Target target, Stored live, ObjectNode object, WriteOptions options, boolean applied) {
+      ObjectRef target, StoredObject live, ObjectNode object, WriteOptions options, boolean applied) {
     ResourceType type = target.type();
     KindRules kind = rules.of(type);
     ObjectNode before = live.object();
@@ -277,7 +277,7 @@ final class Writes {
     }
     count(after, before, type);
     if (!applied) {
-      boolean whole = target.subresource().equals(Target.WHOLE);
+      boolean whole = target.subresource().equals(ObjectRef.WHOLE);
       Manager manager = manager(type, whole ? "" : target.subresource(), options);
       ManagedFields.recordUpdate(before, after, type.schema(), manager);
     }
@@ -292,22 +292,22 @@ final class Writes {
       return Optional.of(after);
     }
     boolean last = Finality.finished(after);
-    Outcome outcome =
+    WriteResult outcome =
         last
             ? store.delete(live.key(), live.version())
             : store.replace(live.key(), live.version(), after);
     return switch (outcome) {
-      case Outcome.Done done -> {
+      case WriteResult.Done done -> {
         rules.changed(type);
         yield Optional.of(last ? after : done.stored().object());
       }
-      case Outcome.Stale _ -> Optional.empty();
+      case WriteResult.Stale _ -> Optional.empty();
     };
   }
 
   /// A write of `status` changes only that, a write of the object everything else.
-  private static ObjectNode narrowed(ObjectNode object, ObjectNode before, Target target) {
-    if (target.subresource().equals(Target.WHOLE)) {
+  private static ObjectNode narrowed(ObjectNode object, ObjectNode before, ObjectRef target) {
+    if (target.subresource().equals(ObjectRef.WHOLE)) {
       return object;
     }
     if (target.subresource().equals("status")) {
@@ -409,7 +409,7 @@ final class Writes {
   }
 
   /// The version and identity a client expects, if it says so.
-  private static void checkPreconditions(ObjectNode body, Stored live, Target target) {
+  private static void checkPreconditions(ObjectNode body, StoredObject live, ObjectRef target) {
     String uid = Json.text(body, "metadata", "uid");
     if (!uid.isEmpty() && !uid.equals(live.uid())) {
       throw ApiException.conflict(

@@ -1,4 +1,4 @@
-/// What requests mean: resources, their rules, and the operations on them.
+/// The Kubernetes API without HTTP: resource types, validation, and the operations on objects.
 @NullMarked
 package io.kvorum.localkube.api;
 

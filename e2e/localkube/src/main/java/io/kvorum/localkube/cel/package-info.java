@@ -1,4 +1,4 @@
-/// CEL rules of custom resources.
+/// The CEL validation rules of custom resources.
 @NullMarked
 package io.kvorum.localkube.cel;
 

@@ -1,7 +1,7 @@
 package io.kvorum.localkube.control;
 
-import io.kvorum.localkube.api.Api;
-import io.kvorum.localkube.store.Key;
+import io.kvorum.localkube.api.ResourceApi;
+import io.kvorum.localkube.store.ObjectKey;
 import java.time.Duration;
 import java.util.List;
 
@@ -10,24 +10,24 @@ import java.util.List;
 public final class Controllers implements AutoCloseable {
 
   private final List<Controller> all;
-  private final Loop loop;
+  private final ControlLoop loop;
 
-  public Controllers(Api api) {
-    var objects = new Objects(api);
+  public Controllers(ResourceApi api) {
+    var objects = new ControllerClient(api);
     this.all =
         List.of(
-            new Deployments(objects),
-            new ReplicaSets(objects),
-            new ServiceEndpoints(objects),
+            new DeploymentController(objects),
+            new ReplicaSetController(objects),
+            new EndpointsController(objects),
             new GarbageCollector(objects),
-            new Namespaces(objects),
-            new NodeLife(objects),
-            new Housekeeping(objects));
-    this.loop = new Loop("controllers", api, Controllers::matters, this::reconcile);
+            new NamespaceController(objects),
+            new NodeLifecycleController(objects),
+            new HousekeepingController(objects));
+    this.loop = new ControlLoop("controllers", api, Controllers::matters, this::reconcile);
   }
 
   /// Leases and events change all the time, and no controller acts on them.
-  private static boolean matters(Key key) {
+  private static boolean matters(ObjectKey key) {
     return !key.resource().equals("events") && !key.resource().equals("leases.coordination.k8s.io");
   }
 

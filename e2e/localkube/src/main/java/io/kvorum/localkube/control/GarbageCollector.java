@@ -23,9 +23,9 @@ final class GarbageCollector implements Controller {
   /// One object and its type.
   private record Entry(ResourceType type, ObjectNode object) {}
 
-  private final Objects objects;
+  private final ControllerClient objects;
 
-  GarbageCollector(Objects objects) {
+  GarbageCollector(ControllerClient objects) {
     this.objects = objects;
   }
 
@@ -35,14 +35,14 @@ final class GarbageCollector implements Controller {
     Set<String> alive = new HashSet<>();
     Map<String, List<Entry>> dependents = new HashMap<>();
     for (Entry entry : all) {
-      alive.add(Objects.uid(entry.object()));
+      alive.add(ControllerClient.uid(entry.object()));
       for (JsonNode owner : owners(entry)) {
         dependents.computeIfAbsent(Json.text(owner, "uid"), _ -> new ArrayList<>()).add(entry);
       }
     }
     for (Entry entry : all) {
-      if (Objects.ending(entry.object())) {
-        end(entry, dependents.getOrDefault(Objects.uid(entry.object()), List.of()));
+      if (ControllerClient.ending(entry.object())) {
+        end(entry, dependents.getOrDefault(ControllerClient.uid(entry.object()), List.of()));
       } else if (!owners(entry).isEmpty()
           && owners(entry).stream().noneMatch(each -> alive.contains(Json.text(each, "uid")))) {
         objects.delete(entry.type(), entry.object(), Propagation.BACKGROUND);
@@ -71,13 +71,13 @@ final class GarbageCollector implements Controller {
   private void end(Entry owner, List<Entry> dependents) {
     List<String> finalizers = Json.texts(owner.object(), "metadata", "finalizers");
     if (finalizers.contains(ORPHAN)) {
-      dependents.forEach(each -> release(each, Objects.uid(owner.object())));
+      dependents.forEach(each -> release(each, ControllerClient.uid(owner.object())));
       objects.removeFinalizer(owner.type(), owner.object(), ORPHAN);
     } else if (finalizers.contains(FOREGROUND)) {
       boolean blocked = false;
       for (Entry each : dependents) {
         blocked |= blocks(each, owner);
-        if (!Objects.ending(each.object())) {
+        if (!ControllerClient.ending(each.object())) {
           objects.delete(each.type(), each.object(), Propagation.FOREGROUND);
         }
       }
@@ -90,7 +90,7 @@ final class GarbageCollector implements Controller {
   private static boolean blocks(Entry dependent, Entry owner) {
     return owners(dependent).stream()
         .anyMatch(each ->
-            Json.text(each, "uid").equals(Objects.uid(owner.object()))
+            Json.text(each, "uid").equals(ControllerClient.uid(owner.object()))
                 && Json.flag(each, "blockOwnerDeletion"));
   }
 

@@ -1,4 +1,4 @@
-/// The loops that make Deployments, Services, volumes and namespaces come true.
+/// The built-in controllers: Deployments, endpoints, nodes, namespaces, garbage collection.
 @NullMarked
 package io.kvorum.localkube.control;
 

@@ -2,14 +2,14 @@ package io.kvorum.localkube.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.localkube.LocalKube;
+import io.kvorum.localkube.cluster.LocalKube;
 import io.kvorum.localkube.api.ResourceType;
-import io.kvorum.localkube.api.Target;
+import io.kvorum.localkube.api.ObjectRef;
 import io.kvorum.localkube.api.WriteOptions;
 import io.kvorum.localkube.fault.Faults;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.up.Installation;
-import io.kvorum.localkube.up.Progress;
+import io.kvorum.localkube.up.StartupProgress;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -52,7 +52,7 @@ final class Tour {
 
   private final LocalKube kubernetes;
   private final Installation installation;
-  private final Progress progress;
+  private final StartupProgress progress;
   private final PrintWriter out;
   private final List<Step> steps = new ArrayList<>();
   private final Map<String, String> written = new TreeMap<>();
@@ -60,7 +60,7 @@ final class Tour {
   Tour(LocalKube kubernetes, Installation installation, PrintWriter out) {
     this.kubernetes = kubernetes;
     this.installation = installation;
-    this.progress = new Progress(kubernetes, installation, out);
+    this.progress = new StartupProgress(kubernetes, installation, out);
     this.out = out;
   }
 
@@ -93,13 +93,13 @@ final class Tour {
     for (int i = 0; i < KEYS; i++) {
       written.put(String.format(Locale.ROOT, "%s%04d", PREFIX, i), "value of " + i);
     }
-    List<StoreClient> clients = clients();
+    List<DemoClient> clients = clients();
     var keys = List.copyOf(written.entrySet());
     try (ExecutorService writers = Executors.newFixedThreadPool(WRITERS)) {
       var running = new ArrayList<Future<?>>();
       for (int i = 0; i < keys.size(); i++) {
         Map.Entry<String, String> each = keys.get(i);
-        StoreClient client = clients.get(i % clients.size());
+        DemoClient client = clients.get(i % clients.size());
         running.add(writers.submit(() -> client.put(each.getKey(), each.getValue())));
       }
       for (Future<?> each : running) {
@@ -108,7 +108,7 @@ final class Tour {
     } catch (ExecutionException e) {
       throw new Missed("a key could not be written: " + e.getCause());
     } finally {
-      clients.forEach(StoreClient::close);
+      clients.forEach(DemoClient::close);
     }
     progress.say(KEYS + " keys are acknowledged, written through " + clients.size() + " members");
   }
@@ -146,16 +146,16 @@ final class Tour {
   }
 
   private void readBack() throws Missed {
-    List<StoreClient> clients = clients();
+    List<DemoClient> clients = clients();
     try {
-      for (StoreClient client : clients) {
+      for (DemoClient client : clients) {
         Map<String, String> found = client.all(PREFIX);
         if (!found.equals(written)) {
           throw new Missed("a member answers " + found.size() + " keys, or other values");
         }
       }
     } finally {
-      clients.forEach(StoreClient::close);
+      clients.forEach(DemoClient::close);
     }
     progress.say("each of " + clients.size() + " members returns all " + KEYS + " keys");
   }
@@ -178,14 +178,14 @@ final class Tour {
     return kubernetes.api().get(target(""));
   }
 
-  private Target target(String part) {
+  private ObjectRef target(String part) {
     ResourceType type =
         kubernetes
             .api()
             .catalogue()
             .ofKind("kvorum.io/v1alpha1", "StoreCluster")
             .orElseThrow(() -> new IllegalStateException("StoreCluster is not installed"));
-    return new Target(type, NAMESPACE, CLUSTER, part);
+    return new ObjectRef(type, NAMESPACE, CLUSTER, part);
   }
 
   private List<String> names() {
@@ -195,10 +195,10 @@ final class Tour {
         .toList();
   }
 
-  private List<StoreClient> clients() throws Missed {
-    var clients = new ArrayList<StoreClient>();
+  private List<DemoClient> clients() throws Missed {
+    var clients = new ArrayList<DemoClient>();
     for (JsonNode pod : installation.members(cluster())) {
-      clients.add(new StoreClient(Json.text(pod, "status", "podIP"), CLIENT_PORT));
+      clients.add(new DemoClient(Json.text(pod, "status", "podIP"), CLIENT_PORT));
     }
     if (clients.isEmpty()) {
       throw new Missed("the cluster has no members");

@@ -1,4 +1,4 @@
-/// The scripted tour behind `./kvorum demo`.
+/// `./kvorum demo`: a scripted tour of a cluster that scales and heals.
 @NullMarked
 package io.kvorum.localkube.demo;
 

@@ -1,6 +1,6 @@
 package io.kvorum.localkube.fault;
 
-import io.kvorum.localkube.StateOption;
+import io.kvorum.localkube.cluster.StateOption;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;

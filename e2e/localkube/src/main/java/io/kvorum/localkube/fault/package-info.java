@@ -1,4 +1,4 @@
-/// Faults on purpose: lost processes, nodes and volumes, for tests and the curious.
+/// Fault injection: kills processes, and loses nodes and volumes.
 @NullMarked
 package io.kvorum.localkube.fault;
 

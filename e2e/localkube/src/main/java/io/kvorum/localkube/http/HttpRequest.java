@@ -12,7 +12,7 @@ import java.util.Map;
 /// @param query the first value of each parameter
 /// @param headers by lower-case name
 @SuppressWarnings("ArrayRecordComponent") // requests are never compared
-record HttpRequest(
+public record HttpRequest(
     String method,
     String path,
     Map<String, String> query,
@@ -42,20 +42,20 @@ record HttpRequest(
     return URLDecoder.decode(text, StandardCharsets.UTF_8);
   }
 
-  String header(String name) {
+  public String header(String name) {
     return headers.getOrDefault(name, "");
   }
 
-  String parameter(String name) {
+  public String parameter(String name) {
     return query.getOrDefault(name, "");
   }
 
-  boolean flag(String name) {
+  public boolean flag(String name) {
     String value = parameter(name);
     return value.equals("true") || value.equals("1");
   }
 
-  List<String> segments() {
+  public List<String> segments() {
     return List.of(path.split("/", -1)).stream().filter(part -> !part.isEmpty()).toList();
   }
 }

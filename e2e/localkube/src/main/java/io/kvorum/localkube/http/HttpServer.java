@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Written here because watches are connections that stay open for hours, by the hundred, and must
 /// notice at once when a client goes; and because the fabric8 client watches over WebSockets.
-final class HttpServer implements AutoCloseable {
+public final class HttpServer implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(HttpServer.class);
 
@@ -27,15 +27,15 @@ final class HttpServer implements AutoCloseable {
   private static final int MAX_CONNECTIONS = 5_000;
 
   /// Answers requests.
-  interface Handler {
-    void handle(HttpRequest request, Exchange exchange) throws IOException, InterruptedException;
+  public interface Handler {
+    void handle(HttpRequest request, HttpResponder exchange) throws IOException, InterruptedException;
   }
 
   private final ServerSocket listener;
   private final Handler handler;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
 
-  HttpServer(SSLContext tls, InetAddress address, int port, Handler handler) throws IOException {
+  public HttpServer(SSLContext tls, InetAddress address, int port, Handler handler) throws IOException {
     this.handler = handler;
     this.listener = tls.getServerSocketFactory().createServerSocket();
     listener.setReuseAddress(true);
@@ -43,7 +43,7 @@ final class HttpServer implements AutoCloseable {
     Thread.ofPlatform().daemon().name("api-accept").start(this::accept);
   }
 
-  int port() {
+  public int port() {
     return listener.getLocalPort();
   }
 
@@ -69,7 +69,7 @@ final class HttpServer implements AutoCloseable {
 
   private void serve(Socket socket) {
     try {
-      new Connection(socket, handler).run();
+      new HttpsConnection(socket, handler).run();
     } catch (IOException e) {
       // The client left before it said anything.
     } finally {

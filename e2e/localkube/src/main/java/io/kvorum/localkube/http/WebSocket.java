@@ -8,7 +8,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 
 /// The server's side of a WebSocket that sends text: how the fabric8 client watches.
-final class WebSocket {
+public final class WebSocket {
 
   private static final String MAGIC = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
   private static final int TEXT = 0x81;
@@ -22,7 +22,7 @@ final class WebSocket {
     this.out = out;
   }
 
-  static WebSocket accept(Connection connection, HttpRequest request, Runnable onHangup)
+  static WebSocket accept(HttpsConnection connection, HttpRequest request, Runnable onHangup)
       throws IOException {
     String key = request.header("sec-websocket-key");
     String protocol = request.header("sec-websocket-protocol");
@@ -49,11 +49,11 @@ final class WebSocket {
     }
   }
 
-  synchronized void send(byte[] text) throws IOException {
+  public synchronized void send(byte[] text) throws IOException {
     frame(TEXT, text);
   }
 
-  synchronized void close() throws IOException {
+  public synchronized void close() throws IOException {
     frame(CLOSE, new byte[] {3, (byte) 0xE8});
   }
 

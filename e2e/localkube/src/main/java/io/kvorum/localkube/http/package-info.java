@@ -1,4 +1,4 @@
-/// HTTP/1.1 with TLS on loopback, and the Kubernetes paths served over it.
+/// A small HTTP/1.1 server with TLS, streaming responses and WebSockets.
 @NullMarked
 package io.kvorum.localkube.http;
 

@@ -1,4 +1,4 @@
-/// JSON and YAML as trees.
+/// Reads and builds JSON and YAML trees.
 @NullMarked
 package io.kvorum.localkube.json;
 

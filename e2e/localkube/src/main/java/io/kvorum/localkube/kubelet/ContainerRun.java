@@ -152,7 +152,7 @@ final class ContainerRun {
   }
 
   /// Starts a process.
-  void start(Processes.Start start, CommandLine.Place place) throws IOException {
+  void start(Processes.Start start, ContainerCommand.Place place) throws IOException {
     boolean again = last != null || state instanceof Ended;
     if (state instanceof Ended ended) {
       last = ended;
@@ -166,7 +166,7 @@ final class ContainerRun {
     probe(process, place);
   }
 
-  private void probe(Process process, CommandLine.Place place) {
+  private void probe(Process process, ContainerCommand.Place place) {
     var stop = new CountDownLatch(1);
     probing = stop;
     Optional<Probe> startup = Probe.of(container, "startupProbe", place);

@@ -20,7 +20,7 @@ public final class Kubelet implements AutoCloseable {
   private static final List<String> WATCHED =
       List.of("pods", "nodes", "services", "persistentvolumeclaims", "persistentvolumes");
 
-  private final Cluster cluster;
+  private final KubeletApi cluster;
   private final PodWorker.Site site;
   private final Provisioner provisioner;
   private final Processes processes;
@@ -30,7 +30,7 @@ public final class Kubelet implements AutoCloseable {
 
   /// Starts it; `nodes` are made if they are not there.
   public Kubelet(
-      Cluster cluster,
+      KubeletApi cluster,
       ImageCatalogue images,
       Addresses addresses,
       Path stateFolder,

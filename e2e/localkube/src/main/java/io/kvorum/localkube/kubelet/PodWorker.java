@@ -31,7 +31,7 @@ final class PodWorker {
 
   /// What all workers share.
   record Site(
-      Cluster cluster,
+      KubeletApi cluster,
       ImageCatalogue images,
       Addresses addresses,
       HostsFile hosts,
@@ -231,8 +231,8 @@ final class PodWorker {
     refreshedVersion = version;
     refreshedAt = System.nanoTime();
     try {
-      site.volumes().refresh(new CommandLine.Place(pod, address, Map.of(), site.cluster()));
-    } catch (CommandLine.Missing _) {
+      site.volumes().refresh(new ContainerCommand.Place(pod, address, Map.of(), site.cluster()));
+    } catch (ContainerCommand.Missing _) {
       // The files of an object that is gone stay.
     }
   }
@@ -291,14 +291,14 @@ final class PodWorker {
       return IDLE_LOOK;
     }
     try {
-      var bare = new CommandLine.Place(pod, address, Map.of(), site.cluster());
+      var bare = new ContainerCommand.Place(pod, address, Map.of(), site.cluster());
       var place =
-          new CommandLine.Place(
+          new ContainerCommand.Place(
               pod, address, site.volumes().mounts(run.spec(), bare), site.cluster());
       run.start(launch(run, found.get(), place), place);
       site.cluster().event(pod, "Normal", "Started", "Started container " + run.name());
       return IDLE_LOOK;
-    } catch (CommandLine.Missing e) {
+    } catch (ContainerCommand.Missing e) {
       refuse(run, "CreateContainerConfigError", e.getMessage());
     } catch (IOException e) {
       refuse(run, "CreateContainerError", e.getMessage());
@@ -316,8 +316,8 @@ final class PodWorker {
   }
 
   private Processes.Start launch(
-      ContainerRun run, ImageCatalogue.Image image, CommandLine.Place place) {
-    CommandLine line = CommandLine.of(run.spec(), image, place);
+      ContainerRun run, ImageCatalogue.Image image, ContainerCommand.Place place) {
+    ContainerCommand line = ContainerCommand.of(run.spec(), image, place);
     line.environment().putIfAbsent("HOSTNAME", name);
     if (!"false".equals(Json.text(place.pod(), "spec", "automountServiceAccountToken"))) {
       String account = Json.text(place.pod(), "spec", "serviceAccountName");

@@ -36,10 +36,10 @@ record Probe(
 
   record TcpSocket(String address, int port) implements Check {}
 
-  record Exec(CommandLine line) implements Check {}
+  record Exec(ContainerCommand line) implements Check {}
 
   /// The container's probe of this kind (`startupProbe`, ...), or nothing.
-  static Optional<Probe> of(JsonNode container, String kind, CommandLine.Place place) {
+  static Optional<Probe> of(JsonNode container, String kind, ContainerCommand.Place place) {
     JsonNode probe = Json.at(container, kind);
     return probe == null
         ? Optional.empty()
@@ -53,7 +53,7 @@ record Probe(
                 (int) Json.number(probe, 3, "failureThreshold")));
   }
 
-  private static Check check(JsonNode container, JsonNode probe, CommandLine.Place place) {
+  private static Check check(JsonNode container, JsonNode probe, ContainerCommand.Place place) {
     if (Json.has(probe, "httpGet")) {
       String scheme = Json.lower(Json.text(probe, "httpGet", "scheme"));
       String path = Json.text(probe, "httpGet", "path");
@@ -73,10 +73,10 @@ record Probe(
     JsonNode exec = Json.at(probe, "exec");
     if (exec != null) {
       return new Exec(
-          CommandLine.of(
+          ContainerCommand.of(
               exec, new ImageCatalogue.Image(List.of(), ImageCatalogue.NamedHosts.MOUNT), place));
     }
-    throw new CommandLine.Missing("a probe needs httpGet, tcpSocket or exec");
+    throw new ContainerCommand.Missing("a probe needs httpGet, tcpSocket or exec");
   }
 
   private static int port(JsonNode container, String port) {

@@ -57,7 +57,7 @@ public final class Processes implements AutoCloseable {
   ///
   /// @param name for its file in `pids/`
   /// @param hosts a file to see as `/etc/hosts`, or null
-  record Start(String name, CommandLine line, @Nullable Path hosts, Path folder, Path log) {}
+  record Start(String name, ContainerCommand line, @Nullable Path hosts, Path folder, Path log) {}
 
   /// Starts it; standard output and error are appended to the log.
   Process start(Start start) throws IOException {

@@ -17,10 +17,10 @@ final class Provisioner {
   private static final String PROTECTION = "kubernetes.io/pvc-protection";
   private static final String CLASS = "local";
 
-  private final Cluster cluster;
+  private final KubeletApi cluster;
   private final Volumes volumes;
 
-  Provisioner(Cluster cluster, Volumes volumes) {
+  Provisioner(KubeletApi cluster, Volumes volumes) {
     this.cluster = cluster;
     this.volumes = volumes;
   }

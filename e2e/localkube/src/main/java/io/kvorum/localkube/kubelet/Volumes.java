@@ -33,7 +33,7 @@ final class Volumes {
   }
 
   /// Makes the folders of a Pod and fills them. Mount path to folder, for one container.
-  Map<String, Path> mounts(JsonNode container, CommandLine.Place place) {
+  Map<String, Path> mounts(JsonNode container, ContainerCommand.Place place) {
     var byName = new LinkedHashMap<String, Path>();
     for (JsonNode volume : Json.items(place.pod(), "spec", "volumes")) {
       byName.put(Json.text(volume, "name"), folder(volume, place));
@@ -42,7 +42,7 @@ final class Volumes {
     for (JsonNode mount : Json.items(container, "volumeMounts")) {
       Path folder = byName.get(Json.text(mount, "name"));
       if (folder == null) {
-        throw new CommandLine.Missing("no volume " + Json.text(mount, "name"));
+        throw new ContainerCommand.Missing("no volume " + Json.text(mount, "name"));
       }
       String subPath = Json.text(mount, "subPath");
       mounts.put(
@@ -53,7 +53,7 @@ final class Volumes {
   }
 
   /// Fills the Pod's own folders anew.
-  void refresh(CommandLine.Place place) {
+  void refresh(ContainerCommand.Place place) {
     for (JsonNode volume : Json.items(place.pod(), "spec", "volumes")) {
       if (!Json.has(volume, "persistentVolumeClaim")) {
         folder(volume, place);
@@ -66,7 +66,7 @@ final class Volumes {
     delete(pods.resolve(podUid));
   }
 
-  private Path folder(JsonNode volume, CommandLine.Place place) {
+  private Path folder(JsonNode volume, ContainerCommand.Place place) {
     ObjectNode pod = place.pod();
     String name = Json.text(volume, "name");
     Path own = pods.resolve(Json.text(pod, "metadata", "uid")).resolve("volumes").resolve(name);
@@ -78,7 +78,7 @@ final class Volumes {
           .map(object -> Json.text(object, "spec", "volumeName"))
           .filter(bound -> place.cluster().get("persistentvolumes", "", bound).isPresent())
           .map(bound -> made(claim(bound)))
-          .orElseThrow(() -> new CommandLine.Missing("claim " + claim + " has no volume"));
+          .orElseThrow(() -> new ContainerCommand.Missing("claim " + claim + " has no volume"));
     }
     made(own);
     if (Json.has(volume, "configMap")) {
@@ -91,7 +91,7 @@ final class Volumes {
         fill(own, Json.at(source, "secret"), "secrets", "name", place);
       }
     } else if (!Json.has(volume, "emptyDir")) {
-      throw new CommandLine.Missing("volume " + name + " is of a kind not supported here");
+      throw new ContainerCommand.Missing("volume " + name + " is of a kind not supported here");
     }
     return own;
   }
@@ -101,12 +101,12 @@ final class Volumes {
       @Nullable JsonNode source,
       String resource,
       String nameField,
-      CommandLine.Place place) {
+      ContainerCommand.Place place) {
     if (source == null) {
       return;
     }
     Map<String, byte[]> entries =
-        Keyed.all(place, resource, Json.text(source, nameField), Json.flag(source, "optional"));
+        ConfigEntries.all(place, resource, Json.text(source, nameField), Json.flag(source, "optional"));
     var paths = new LinkedHashMap<String, String>();
     Json.items(source, "items")
         .forEach(item -> paths.put(Json.text(item, "key"), Json.text(item, "path")));

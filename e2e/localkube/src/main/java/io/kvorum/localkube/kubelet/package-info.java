@@ -1,4 +1,4 @@
-/// Runs Pods as processes of this machine, and gives them addresses, names, volumes and probes.
+/// Runs Pods as local processes, with addresses, host names, volumes and probes.
 @NullMarked
 package io.kvorum.localkube.kubelet;
 

@@ -1,4 +1,4 @@
-/// Every way to change an object by parts, and who owns which field.
+/// JSON patch, merge patch, strategic merge patch, and server-side apply.
 @NullMarked
 package io.kvorum.localkube.patch;
 

@@ -1,5 +1,4 @@
-/// What an object may look like: types of the built-in resources and of custom ones; pruning,
-/// defaults, validation.
+/// The schemas of built-in and custom resources, with pruning, defaulting and validation.
 @NullMarked
 package io.kvorum.localkube.schema;
 

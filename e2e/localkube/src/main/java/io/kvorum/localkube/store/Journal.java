@@ -24,7 +24,7 @@ final class Journal implements AutoCloseable {
 
   /// Hears of each change in the file; a null object was deleted.
   interface Reader {
-    void change(Key key, long version, @Nullable ObjectNode object);
+    void change(ObjectKey key, long version, @Nullable ObjectNode object);
   }
 
   private final Path file;
@@ -65,7 +65,7 @@ final class Journal implements AutoCloseable {
       }
       JsonNode change = Json.parse(line.substring(space + 1));
       reader.change(
-          new Key(Json.text(change, "r"), Json.text(change, "n"), Json.text(change, "name")),
+          new ObjectKey(Json.text(change, "r"), Json.text(change, "n"), Json.text(change, "name")),
           Json.number(change, 0, "v"),
           change.get("o") instanceof ObjectNode object ? object : null);
       start = at + 1;
@@ -74,7 +74,7 @@ final class Journal implements AutoCloseable {
   }
 
   /// Appends one change; it survives this process at once, and the machine after `sync`.
-  void append(Key key, long version, @Nullable ObjectNode object) {
+  void append(ObjectKey key, long version, @Nullable ObjectNode object) {
     write(line(key, version, object));
   }
 
@@ -95,14 +95,14 @@ final class Journal implements AutoCloseable {
   }
 
   /// Starts a new file that holds just these objects, and replaces the old one by it.
-  void rewrite(Collection<Stored> objects, long version) {
+  void rewrite(Collection<StoredObject> objects, long version) {
     Path fresh = file.resolveSibling(file.getFileName() + ".new");
     FileOutputStream old = out;
     try {
       out = new FileOutputStream(fresh.toFile());
       size = 0;
-      write(line(new Key("", "", ""), version, null));
-      for (Stored each : objects) {
+      write(line(new ObjectKey("", "", ""), version, null));
+      for (StoredObject each : objects) {
         write(line(each.key(), each.version(), each.object()));
       }
       out.getFD().sync();
@@ -132,7 +132,7 @@ final class Journal implements AutoCloseable {
     }
   }
 
-  private static byte[] line(Key key, long version, @Nullable ObjectNode object) {
+  private static byte[] line(ObjectKey key, long version, @Nullable ObjectNode object) {
     ObjectNode change = Json.object();
     change.put("v", version);
     change.put("r", key.resource());

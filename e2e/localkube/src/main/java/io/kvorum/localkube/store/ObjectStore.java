@@ -33,13 +33,13 @@ public final class ObjectStore implements AutoCloseable {
   private static final int REWRITE_FACTOR = 4;
 
   /// Objects at one version.
-  public record Listing(long version, List<Stored> items) {}
+  public record Listing(long version, List<StoredObject> items) {}
 
   private final ReentrantLock lock = new ReentrantLock();
   private final ReentrantLock syncing = new ReentrantLock();
-  private final NavigableMap<Key, Stored> objects = new TreeMap<>();
-  private final Deque<Change> history = new ArrayDeque<>();
-  private final List<Watch> watches = new CopyOnWriteArrayList<>();
+  private final NavigableMap<ObjectKey, StoredObject> objects = new TreeMap<>();
+  private final Deque<ObjectChange> history = new ArrayDeque<>();
+  private final List<StoreWatch> watches = new CopyOnWriteArrayList<>();
   private final Journal journal;
   private long liveBytes;
 
@@ -59,11 +59,11 @@ public final class ObjectStore implements AutoCloseable {
     synced = version;
   }
 
-  private void replay(Key key, long at, @Nullable ObjectNode object) {
+  private void replay(ObjectKey key, long at, @Nullable ObjectNode object) {
     if (object == null) {
       objects.remove(key);
     } else {
-      objects.put(key, new Stored(key, at, object));
+      objects.put(key, new StoredObject(key, at, object));
     }
     version = Math.max(version, at);
   }
@@ -77,7 +77,7 @@ public final class ObjectStore implements AutoCloseable {
     }
   }
 
-  public Optional<Stored> get(Key key) {
+  public Optional<StoredObject> get(ObjectKey key) {
     lock.lock();
     try {
       return Optional.ofNullable(objects.get(key));
@@ -103,10 +103,10 @@ public final class ObjectStore implements AutoCloseable {
       if (earlier < forgotten) {
         return Optional.empty();
       }
-      NavigableMap<Key, Stored> then = new TreeMap<>();
+      NavigableMap<ObjectKey, StoredObject> then = new TreeMap<>();
       range(objects, resource, namespace).forEach(each -> then.put(each.key(), each));
-      for (Iterator<Change> i = history.descendingIterator(); i.hasNext(); ) {
-        Change change = i.next();
+      for (Iterator<ObjectChange> i = history.descendingIterator(); i.hasNext(); ) {
+        ObjectChange change = i.next();
         if (change.version() <= earlier) {
           break;
         }
@@ -118,7 +118,7 @@ public final class ObjectStore implements AutoCloseable {
     }
   }
 
-  private static void undo(NavigableMap<Key, Stored> objects, Change change) {
+  private static void undo(NavigableMap<ObjectKey, StoredObject> objects, ObjectChange change) {
     if (change.before() == null) {
       objects.remove(change.key());
     } else {
@@ -126,50 +126,50 @@ public final class ObjectStore implements AutoCloseable {
     }
   }
 
-  private static Collection<Stored> range(
-      NavigableMap<Key, Stored> objects, String resource, String namespace) {
-    Key from = new Key(resource, namespace, "");
-    Key to =
+  private static Collection<StoredObject> range(
+      NavigableMap<ObjectKey, StoredObject> objects, String resource, String namespace) {
+    ObjectKey from = new ObjectKey(resource, namespace, "");
+    ObjectKey to =
         namespace.isEmpty()
-            ? new Key(resource + "\0", "", "")
-            : new Key(resource, namespace + "\0", "");
+            ? new ObjectKey(resource + "\0", "", "")
+            : new ObjectKey(resource, namespace + "\0", "");
     return objects.subMap(from, true, to, false).values();
   }
 
   /// Adds an object. The object becomes the store's: its resourceVersion is set here.
-  public Outcome create(Key key, ObjectNode object) {
+  public WriteResult create(ObjectKey key, ObjectNode object) {
     return write(key, 0, object);
   }
 
   /// Replaces an object that still has the expected version.
-  public Outcome replace(Key key, long expected, ObjectNode object) {
+  public WriteResult replace(ObjectKey key, long expected, ObjectNode object) {
     return write(key, expected, object);
   }
 
   /// Removes an object that still has the expected version; the outcome holds its last state.
-  public Outcome delete(Key key, long expected) {
+  public WriteResult delete(ObjectKey key, long expected) {
     return write(key, expected, null);
   }
 
-  private Outcome write(Key key, long expected, @Nullable ObjectNode object) {
-    Stored shown;
+  private WriteResult write(ObjectKey key, long expected, @Nullable ObjectNode object) {
+    StoredObject shown;
     lock.lock();
     try {
-      Stored before = objects.get(key);
+      StoredObject before = objects.get(key);
       if ((before == null ? 0 : before.version()) != expected) {
-        return new Outcome.Stale();
+        return new WriteResult.Stale();
       }
       shown = commit(key, before, object);
     } finally {
       lock.unlock();
     }
     sync(shown.version());
-    return new Outcome.Done(shown);
+    return new WriteResult.Done(shown);
   }
 
-  private Stored commit(Key key, @Nullable Stored before, @Nullable ObjectNode object) {
+  private StoredObject commit(ObjectKey key, @Nullable StoredObject before, @Nullable ObjectNode object) {
     long next = version + 1;
-    Stored shown = stamped(key, next, object, before);
+    StoredObject shown = stamped(key, next, object, before);
     journal.append(key, next, object);
     version = next;
     if (object == null) {
@@ -177,28 +177,28 @@ public final class ObjectStore implements AutoCloseable {
     } else {
       objects.put(key, shown);
     }
-    publish(new Change(next, before, object == null ? null : shown));
+    publish(new ObjectChange(next, before, object == null ? null : shown));
     maybeRewrite();
     return shown;
   }
 
   /// The state after the write; of a deleted object its last state at the version of its end.
-  private static Stored stamped(
-      Key key, long next, @Nullable ObjectNode object, @Nullable Stored before) {
+  private static StoredObject stamped(
+      ObjectKey key, long next, @Nullable ObjectNode object, @Nullable StoredObject before) {
     ObjectNode state = object;
     if (state == null) {
       state = before == null ? Json.object() : before.object().deepCopy();
     }
     Json.with(state, "metadata").put("resourceVersion", Long.toString(next));
-    return new Stored(key, next, state);
+    return new StoredObject(key, next, state);
   }
 
-  private void publish(Change change) {
+  private void publish(ObjectChange change) {
     history.addLast(change);
     if (history.size() > MAX_HISTORY) {
       forgotten = history.removeFirst().version();
     }
-    for (Watch watch : watches) {
+    for (StoreWatch watch : watches) {
       watch.offer(change);
     }
   }
@@ -229,15 +229,15 @@ public final class ObjectStore implements AutoCloseable {
 
   /// Changes of the keys that pass the filter, after the given version; empty when some of them are
   /// forgotten. Version 0 means from now on.
-  public Optional<Watch> watch(Predicate<Key> filter, long after) {
+  public Optional<StoreWatch> watch(Predicate<ObjectKey> filter, long after) {
     lock.lock();
     try {
       if (after != 0 && after < forgotten) {
         return Optional.empty();
       }
-      var watch = new Watch(this, filter);
+      var watch = new StoreWatch(this, filter);
       if (after != 0) {
-        for (Change change : new ArrayList<>(history)) {
+        for (ObjectChange change : new ArrayList<>(history)) {
           if (change.version() > after) {
             watch.offer(change);
           }
@@ -250,7 +250,7 @@ public final class ObjectStore implements AutoCloseable {
     }
   }
 
-  void unwatch(Watch watch) {
+  void unwatch(StoreWatch watch) {
     watches.remove(watch);
   }
 

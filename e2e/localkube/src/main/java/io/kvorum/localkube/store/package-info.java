@@ -1,4 +1,4 @@
-/// All objects, their versions and the changes between them, kept across restarts.
+/// Stores objects with their resource versions and recent changes, in memory and in a journal.
 @NullMarked
 package io.kvorum.localkube.store;
 

@@ -1,6 +1,6 @@
 package io.kvorum.localkube.up;
 
-import io.kvorum.localkube.StateFolder;
+import io.kvorum.localkube.cluster.StateDir;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -31,9 +31,9 @@ final class Detached {
 
   /// Shows what the background process says until it is ready; 0 when it is, 1 when it is not.
   static int start(
-      StateFolder chosen, List<String> arguments, Duration wait, PrintWriter out, PrintWriter err)
+      StateDir chosen, List<String> arguments, Duration wait, PrintWriter out, PrintWriter err)
       throws IOException, InterruptedException {
-    StateFolder folder = StateFolder.open(chosen.root());
+    StateDir folder = StateDir.open(chosen.root());
     Path log = folder.logs().resolve("up.log");
     Path ready = folder.server("ready");
     Files.deleteIfExists(ready);

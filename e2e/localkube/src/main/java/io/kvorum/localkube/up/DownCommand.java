@@ -1,8 +1,8 @@
 package io.kvorum.localkube.up;
 
-import io.kvorum.localkube.FolderLock;
-import io.kvorum.localkube.StateFolder;
-import io.kvorum.localkube.StateOption;
+import io.kvorum.localkube.cluster.FolderLock;
+import io.kvorum.localkube.cluster.StateDir;
+import io.kvorum.localkube.cluster.StateOption;
 import io.kvorum.localkube.kubelet.Processes;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -40,7 +40,7 @@ public final class DownCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     PrintWriter out = spec.commandLine().getOut();
-    StateFolder folder = state.folder();
+    StateDir folder = state.folder();
     if (!Files.isDirectory(folder.root())) {
       out.println(folder.root() + " does not exist: nothing to stop.");
       return 0;

@@ -1,7 +1,7 @@
 package io.kvorum.localkube.up;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.localkube.LocalKube;
+import io.kvorum.localkube.cluster.LocalKube;
 import io.kvorum.localkube.api.ApiException;
 import io.kvorum.localkube.api.ResourceType;
 import io.kvorum.localkube.api.Selector;

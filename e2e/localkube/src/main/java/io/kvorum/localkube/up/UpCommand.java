@@ -1,9 +1,9 @@
 package io.kvorum.localkube.up;
 
-import io.kvorum.localkube.FolderLock;
-import io.kvorum.localkube.LocalKube;
-import io.kvorum.localkube.StateFolder;
-import io.kvorum.localkube.StateOption;
+import io.kvorum.localkube.cluster.FolderLock;
+import io.kvorum.localkube.cluster.LocalKube;
+import io.kvorum.localkube.cluster.StateDir;
+import io.kvorum.localkube.cluster.StateOption;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.BindException;
@@ -82,7 +82,7 @@ public final class UpCommand implements Callable<Integer> {
       err.println("kvorum: --nodes " + nodes + ": between 1 and 100 nodes are possible");
       return 2;
     }
-    StateFolder folder = state.folder();
+    StateDir folder = state.folder();
     OptionalLong holder = FolderLock.holder(folder.pid());
     if (holder.isPresent()) {
       return taken(folder, holder.getAsLong());
@@ -96,7 +96,7 @@ public final class UpCommand implements Callable<Integer> {
     return spec.commandLine().getOut();
   }
 
-  private int taken(StateFolder folder, long pid) {
+  private int taken(StateDir folder, long pid) {
     spec.commandLine()
         .getErr()
         .println(
@@ -108,7 +108,7 @@ public final class UpCommand implements Callable<Integer> {
     return 1;
   }
 
-  private List<String> arguments(StateFolder folder) {
+  private List<String> arguments(StateDir folder) {
     var arguments = new ArrayList<String>();
     arguments.add("up");
     arguments.add("--state-dir=" + folder.root());
@@ -121,7 +121,7 @@ public final class UpCommand implements Callable<Integer> {
     return arguments;
   }
 
-  private int run(StateFolder folder) throws IOException, InterruptedException {
+  private int run(StateDir folder) throws IOException, InterruptedException {
     Path root = StateOption.root();
     LocalKube kubernetes;
     try {
@@ -152,7 +152,7 @@ public final class UpCommand implements Callable<Integer> {
 
   private void serve(LocalKube kubernetes, Path root) throws IOException, InterruptedException {
     var installation = new Installation(kubernetes, root);
-    var progress = new Progress(kubernetes, installation, out());
+    var progress = new StartupProgress(kubernetes, installation, out());
     progress.say("the API answers at " + kubernetes.url());
     installation.operator();
     progress.say("operator and custom resources are installed");
@@ -172,7 +172,7 @@ public final class UpCommand implements Callable<Integer> {
               + waitSeconds
               + " s; it goes on trying. 'kubectl describe kvc' and 'kubectl get events' tell why");
     }
-    out().println(Guide.text(installation, kubernetes.kubeconfig(), "./kvorum"));
+    out().println(NextSteps.text(installation, kubernetes.kubeconfig(), "./kvorum"));
     out().println(Detached.isChild() ? "" : "Ctrl-C stops it all; the data stays.");
     out().flush();
     Files.writeString(kubernetes.folder().server("ready"), ready ? "yes" : "no");

@@ -1,4 +1,4 @@
-/// The program behind `./kvorum up` and `down`.
+/// `./kvorum up` and `./kvorum down`.
 @NullMarked
 package io.kvorum.localkube.up;
 

@@ -22,7 +22,7 @@ final class KubeletTest {
   private static final Duration BOUND = Duration.ofMinutes(2);
 
   private final Path folder;
-  private final MemoryCluster cluster = new MemoryCluster();
+  private final MemoryKubeletApi cluster = new MemoryKubeletApi();
   private final Addresses addresses;
   private Kubelet kubelet;
 

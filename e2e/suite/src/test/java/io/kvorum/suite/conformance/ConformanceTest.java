@@ -1,5 +1,7 @@
 package io.kvorum.suite.conformance;
 
+import io.kvorum.suite.docs.KnownDifferences;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
@@ -45,7 +47,7 @@ final class ConformanceTest {
       ProjectRoot.find().resolve("e2e/suite/target/conformance-coverage.txt");
 
   /// What 3.4 does not have; what depends on the time; and users without a password, who are
-  /// compared by `AuthTest`.
+  /// compared by `EtcdctlAuthTest`.
   private static final Set<String> NEVER_TRIED =
       Set.of(
           "AuthUserAddRequest.hashedPassword",
@@ -85,7 +87,7 @@ final class ConformanceTest {
     }
 
     /// What it answers; nothing when its process dies of it.
-    Optional<Server.Observed> run(List<Step> steps) {
+    Optional<Server.Observed> run(List<SequenceStep> steps) {
       try {
         return Optional.of(server.run(steps));
       } catch (StatusRuntimeException e) {
@@ -119,7 +121,7 @@ final class ConformanceTest {
   @ParameterizedTest
   @MethodSource("keptSequences")
   void sequenceThatOnceFailed(Path file) throws IOException {
-    assertThat(unexplained(Step.parseAll(Files.readString(file)), kvorum)).isEmpty();
+    assertThat(unexplained(SequenceStep.parseAll(Files.readString(file)), kvorum)).isEmpty();
   }
 
   @Test
@@ -127,7 +129,7 @@ final class ConformanceTest {
     Seeds.forEach(
         SEEDS,
         random -> {
-          List<Step> steps = new Generator(random).sequence();
+          List<SequenceStep> steps = new Generator(random).sequence();
           steps.forEach(coverage::add);
           requireSame(steps, kvorum);
         });
@@ -146,7 +148,7 @@ final class ConformanceTest {
     }
   }
 
-  private static void requireSame(List<Step> steps, Contestant ours) throws IOException {
+  private static void requireSame(List<SequenceStep> steps, Contestant ours) throws IOException {
     List<Difference> differences = unexplained(steps, ours);
     if (!differences.isEmpty()) {
       report(differences, shrunk(steps, ours), ours);
@@ -155,7 +157,7 @@ final class ConformanceTest {
 
   /// Of a sequence that kills etcd, the one thing that counts is that Kvorum lives; of one in which
   /// etcd ran out of time, nothing does.
-  private static List<Difference> unexplained(List<Step> steps, Contestant contestant)
+  private static List<Difference> unexplained(List<SequenceStep> steps, Contestant contestant)
       throws IOException {
     Server.Observed ours =
         contestant
@@ -175,8 +177,8 @@ final class ConformanceTest {
   }
 
   /// Leaves out steps as long as a difference remains.
-  private static List<Step> shrunk(List<Step> steps, Contestant ours) throws IOException {
-    List<Step> shortest = steps;
+  private static List<SequenceStep> shrunk(List<SequenceStep> steps, Contestant ours) throws IOException {
+    List<SequenceStep> shortest = steps;
     boolean shorter = true;
     while (shorter) {
       shorter = false;
@@ -193,7 +195,7 @@ final class ConformanceTest {
   }
 
   /// @param first what the whole sequence showed, which may not show again
-  private static void report(List<Difference> first, List<Step> shortest, Contestant ours)
+  private static void report(List<Difference> first, List<SequenceStep> shortest, Contestant ours)
       throws IOException {
     var text = new StringBuilder();
     shortest.forEach(step -> text.append(step).append('\n'));

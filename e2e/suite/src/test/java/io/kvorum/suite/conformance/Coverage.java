@@ -19,11 +19,11 @@ final class Coverage {
   private final Map<String, Integer> options = new TreeMap<>();
   private final Set<Descriptor> types = new HashSet<>();
 
-  void add(Step step) {
+  void add(SequenceStep step) {
     String method =
         switch (step) {
-          case Step.Call call -> call.method();
-          case Step.Watch _ -> "Watch/Watch";
+          case SequenceStep.Call call -> call.method();
+          case SequenceStep.Watch _ -> "Watch/Watch";
         };
     methods.merge(method, 1, Integer::sum);
     add(step.request());

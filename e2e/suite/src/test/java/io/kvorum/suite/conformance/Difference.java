@@ -1,5 +1,7 @@
 package io.kvorum.suite.conformance;
 
+import io.kvorum.suite.docs.KnownDifferences;
+
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.kvorum.node.proto.etcd.AlarmResponse;
@@ -31,7 +33,7 @@ import java.util.regex.Pattern;
 /// @param step what was asked
 /// @param etcd what etcd answered
 /// @param kvorum what Kvorum answered
-record Difference(Step step, String etcd, String kvorum) {
+record Difference(SequenceStep step, String etcd, String kvorum) {
 
   private static final long TTL_SLACK = 5;
 
@@ -39,14 +41,14 @@ record Difference(Step step, String etcd, String kvorum) {
   private static final Pattern REFUSAL = Pattern.compile("[A-Z_]+: ");
 
   /// All differences of a run.
-  static List<Difference> between(List<Step> steps, Server.Observed etcd, Server.Observed kvorum) {
+  static List<Difference> between(List<SequenceStep> steps, Server.Observed etcd, Server.Observed kvorum) {
     var differences = new ArrayList<Difference>();
     int watches = 0;
     for (int i = 0; i < steps.size(); i++) {
-      Step step = steps.get(i);
+      SequenceStep step = steps.get(i);
       compare(step, text(step, etcd.answers().get(i)), text(step, kvorum.answers().get(i)))
           .ifPresent(differences::add);
-      if (step instanceof Step.Watch) {
+      if (step instanceof SequenceStep.Watch) {
         compare(step, events(etcd, watches), events(kvorum, watches)).ifPresent(differences::add);
         watches++;
       }
@@ -62,7 +64,7 @@ record Difference(Step step, String etcd, String kvorum) {
       if (known.rows().stream().noneMatch(difference::isExplainedBy)) {
         unexplained.add(difference);
       } else if (difference.parts()) {
-        unexplained.removeIf(earlier -> earlier.step() instanceof Step.Watch);
+        unexplained.removeIf(earlier -> earlier.step() instanceof SequenceStep.Watch);
         return unexplained;
       }
     }
@@ -82,7 +84,7 @@ record Difference(Step step, String etcd, String kvorum) {
     return REFUSAL.matcher(answer).lookingAt();
   }
 
-  private static Optional<Difference> compare(Step step, String etcd, String kvorum) {
+  private static Optional<Difference> compare(SequenceStep step, String etcd, String kvorum) {
     return etcd.equals(kvorum) ? Optional.empty() : Optional.of(new Difference(step, etcd, kvorum));
   }
 
@@ -92,12 +94,12 @@ record Difference(Step step, String etcd, String kvorum) {
 
   /// The answer without what may differ: ids, the term, orders that nobody promised, seconds that
   /// passed.
-  private static String text(Step step, Server.Answer answer) {
+  private static String text(SequenceStep step, Server.Answer answer) {
     Message response = answer.response();
     if (response == null) {
       return answer.error();
     }
-    return Step.text(
+    return SequenceStep.text(
         switch (withoutIds(response)) {
           case RangeResponse range -> ordered(range, (RangeRequest) step.request());
           case TxnResponse txn -> ordered(txn, (TxnRequest) step.request());

@@ -77,8 +77,8 @@ final class Generator {
     this.users = new UserGenerator(random, this::key, this::rangeEnd);
   }
 
-  List<Step> sequence() {
-    var steps = new ArrayList<Step>();
+  List<SequenceStep> sequence() {
+    var steps = new ArrayList<SequenceStep>();
     signedIn = oneIn(3);
     if (signedIn) {
       steps.addAll(users.beginning());
@@ -91,7 +91,7 @@ final class Generator {
     while (steps.size() < count) {
       if (watches < MAX_WATCHES && oneIn(10)) {
         watches++;
-        steps.add(new Step.Watch(signedIn ? users.caller() : "", watch()));
+        steps.add(new SequenceStep.Watch(signedIn ? users.caller() : "", watch()));
       } else if (signedIn && oneIn(3)) {
         steps.add(users.call());
       } else {
@@ -101,25 +101,25 @@ final class Generator {
     return steps;
   }
 
-  private Step.Call call() {
+  private SequenceStep.Call call() {
     return switch (random.nextInt(26)) {
-      case 0, 1, 2, 3, 4 -> changed(new Step.Call("KV/Put", put()));
-      case 5, 6, 7, 8 -> new Step.Call("KV/Range", range());
-      case 9, 10 -> changed(new Step.Call("KV/DeleteRange", delete()));
-      case 11, 12, 13, 14 -> changed(new Step.Call("KV/Txn", txn(2)));
-      case 15 -> new Step.Call("KV/Compact", compact());
-      case 16 -> new Step.Call("Lease/LeaseGrant", grant());
-      case 17 -> changed(new Step.Call("Lease/LeaseRevoke", revoke()));
-      case 18 -> new Step.Call("Lease/LeaseTimeToLive", timeToLive());
-      case 19 -> new Step.Call("Lease/LeaseLeases", LeaseLeasesRequest.getDefaultInstance());
-      case 20 -> new Step.Call("Maintenance/Alarm", alarm());
+      case 0, 1, 2, 3, 4 -> changed(new SequenceStep.Call("KV/Put", put()));
+      case 5, 6, 7, 8 -> new SequenceStep.Call("KV/Range", range());
+      case 9, 10 -> changed(new SequenceStep.Call("KV/DeleteRange", delete()));
+      case 11, 12, 13, 14 -> changed(new SequenceStep.Call("KV/Txn", txn(2)));
+      case 15 -> new SequenceStep.Call("KV/Compact", compact());
+      case 16 -> new SequenceStep.Call("Lease/LeaseGrant", grant());
+      case 17 -> changed(new SequenceStep.Call("Lease/LeaseRevoke", revoke()));
+      case 18 -> new SequenceStep.Call("Lease/LeaseTimeToLive", timeToLive());
+      case 19 -> new SequenceStep.Call("Lease/LeaseLeases", LeaseLeasesRequest.getDefaultInstance());
+      case 20 -> new SequenceStep.Call("Maintenance/Alarm", alarm());
       case 21 ->
-          new Step.Call(
+          new SequenceStep.Call(
               "Lease/LeaseKeepAlive",
               LeaseKeepAliveRequest.newBuilder().setID(random.nextLong(1, LEASES + 2)).build());
       case 22, 23 -> membership();
-      case 24 -> signedIn ? new Step.Call("KV/Range", range()) : maintenance();
-      default -> new Step.Call("Cluster/MemberList", MemberListRequest.getDefaultInstance());
+      case 24 -> signedIn ? new SequenceStep.Call("KV/Range", range()) : maintenance();
+      default -> new SequenceStep.Call("Cluster/MemberList", MemberListRequest.getDefaultInstance());
     };
   }
 
@@ -136,23 +136,23 @@ final class Generator {
   }
 
   /// Learners alone: a second voter that does not run would take the quorum away.
-  private Step.Call membership() {
+  private SequenceStep.Call membership() {
     long member = random.nextLong(1, 4);
     return switch (random.nextInt(5)) {
       case 0, 1 ->
-          new Step.Call(
+          new SequenceStep.Call(
               "Cluster/MemberAdd",
               MemberAddRequest.newBuilder().setIsLearner(true).addPeerURLs(peerUrl()).build());
       // Of nobody: 3.4 forgets that a learner is one when it is given other URLs.
       case 2 ->
-          new Step.Call(
+          new SequenceStep.Call(
               "Cluster/MemberUpdate",
               MemberUpdateRequest.newBuilder().setID(UNKNOWN).addPeerURLs(peerUrl()).build());
       case 3 ->
-          new Step.Call(
+          new SequenceStep.Call(
               "Cluster/MemberPromote", MemberPromoteRequest.newBuilder().setID(member).build());
       default ->
-          new Step.Call(
+          new SequenceStep.Call(
               "Cluster/MemberRemove", MemberRemoveRequest.newBuilder().setID(member).build());
     };
   }
@@ -163,20 +163,20 @@ final class Generator {
     return oneIn(6) ? "nowhere" : "http://127.0.0.1:" + (ports + random.nextInt(3));
   }
 
-  private Step.Call maintenance() {
+  private SequenceStep.Call maintenance() {
     return switch (random.nextInt(4)) {
-      case 0 -> new Step.Call("Maintenance/Defragment", DefragmentRequest.getDefaultInstance());
+      case 0 -> new SequenceStep.Call("Maintenance/Defragment", DefragmentRequest.getDefaultInstance());
       case 1 ->
-          new Step.Call(
+          new SequenceStep.Call(
               "Maintenance/MoveLeader", MoveLeaderRequest.newBuilder().setTargetID(7).build());
       default ->
-          new Step.Call(
+          new SequenceStep.Call(
               "Maintenance/HashKV",
               HashKVRequest.newBuilder().setRevision(oneIn(3) ? 0 : revision()).build());
     };
   }
 
-  private Step.Call changed(Step.Call call) {
+  private SequenceStep.Call changed(SequenceStep.Call call) {
     revisions++;
     return call;
   }

@@ -82,7 +82,7 @@ final class Server implements AutoCloseable {
 
     @Override
     public String toString() {
-      return response == null ? error : Step.text(response);
+      return response == null ? error : SequenceStep.text(response);
     }
   }
 
@@ -90,16 +90,16 @@ final class Server implements AutoCloseable {
   record Observed(List<Answer> answers, List<WatchLog> watches) {}
 
   /// Runs a sequence on an empty store.
-  Observed run(List<Step> steps) {
+  Observed run(List<SequenceStep> steps) {
     long base = empty();
     added.clear();
     var answers = new ArrayList<Answer>();
     var watches = new ArrayList<WatchLog>();
     try {
-      for (Step step : steps) {
+      for (SequenceStep step : steps) {
         switch (step) {
-          case Step.Call call -> answers.add(call(call, base));
-          case Step.Watch watch -> {
+          case SequenceStep.Call call -> answers.add(call(call, base));
+          case SequenceStep.Watch watch -> {
             watches.add(new WatchLog(asOrNobody(watch.user()), watch.request(), base));
             answers.add(watches.getLast().created());
           }
@@ -115,10 +115,10 @@ final class Server implements AutoCloseable {
     return new Observed(answers, watches);
   }
 
-  private Answer call(Step.Call call, long base) {
+  private Answer call(SequenceStep.Call call, long base) {
     try {
       Message request = withMember(Revisions.moved(call.request(), base));
-      MethodDescriptor<Message, Message> method = Step.descriptor(call.method());
+      MethodDescriptor<Message, Message> method = SequenceStep.descriptor(call.method());
       Message response =
           method.getType() == MethodDescriptor.MethodType.UNARY
               ? ClientCalls.blockingUnaryCall(as(call.user()), method, options(), request)

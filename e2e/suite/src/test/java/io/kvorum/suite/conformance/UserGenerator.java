@@ -39,29 +39,29 @@ final class UserGenerator {
   }
 
   /// What it takes to have users in force, some of whom may do something.
-  List<Step> beginning() {
+  List<SequenceStep> beginning() {
     return List.of(
         addUser(Server.ROOT),
         addUser("u"),
-        new Step.Call("Auth/RoleAdd", AuthRoleAddRequest.newBuilder().setName("a").build()),
-        new Step.Call("Auth/RoleGrantPermission", permission("a")),
-        new Step.Call("Auth/RoleGrantPermission", permission("a")),
-        new Step.Call("Auth/UserGrantRole", grant("u", "a")),
-        new Step.Call("Auth/UserGrantRole", grant(Server.ROOT, Server.ROOT)),
+        new SequenceStep.Call("Auth/RoleAdd", AuthRoleAddRequest.newBuilder().setName("a").build()),
+        new SequenceStep.Call("Auth/RoleGrantPermission", permission("a")),
+        new SequenceStep.Call("Auth/RoleGrantPermission", permission("a")),
+        new SequenceStep.Call("Auth/UserGrantRole", grant("u", "a")),
+        new SequenceStep.Call("Auth/UserGrantRole", grant(Server.ROOT, Server.ROOT)),
         enable());
   }
 
-  private static Step.Call addUser(String name) {
+  private static SequenceStep.Call addUser(String name) {
     var request =
         AuthUserAddRequest.newBuilder()
             .setName(name)
             .setPassword(Server.PASSWORD)
             .setOptions(UserAddOptions.getDefaultInstance());
-    return new Step.Call("Auth/UserAdd", request.build());
+    return new SequenceStep.Call("Auth/UserAdd", request.build());
   }
 
-  private static Step.Call enable() {
-    return new Step.Call("Auth/AuthEnable", AuthEnableRequest.getDefaultInstance());
+  private static SequenceStep.Call enable() {
+    return new SequenceStep.Call("Auth/AuthEnable", AuthEnableRequest.getDefaultInstance());
   }
 
   /// Somebody, most often one who may do some of it.
@@ -75,35 +75,35 @@ final class UserGenerator {
   }
 
   /// Mostly made by root.
-  Step.Call call() {
-    Step.Call call =
+  SequenceStep.Call call() {
+    SequenceStep.Call call =
         switch (random.nextInt(14)) {
           case 0 -> enable();
-          case 1 -> new Step.Call("Auth/AuthDisable", AuthDisableRequest.getDefaultInstance());
+          case 1 -> new SequenceStep.Call("Auth/AuthDisable", AuthDisableRequest.getDefaultInstance());
           case 2 -> addUser(user());
           case 3 ->
-              new Step.Call(
+              new SequenceStep.Call(
                   "Auth/UserDelete", AuthUserDeleteRequest.newBuilder().setName(user()).build());
           case 4 ->
-              new Step.Call(
+              new SequenceStep.Call(
                   "Auth/UserGet", AuthUserGetRequest.newBuilder().setName(user()).build());
-          case 5 -> new Step.Call("Auth/UserList", AuthUserListRequest.getDefaultInstance());
+          case 5 -> new SequenceStep.Call("Auth/UserList", AuthUserListRequest.getDefaultInstance());
           case 6 -> changedPassword();
-          case 7 -> new Step.Call("Auth/UserGrantRole", grant(user(), role()));
+          case 7 -> new SequenceStep.Call("Auth/UserGrantRole", grant(user(), role()));
           case 8 ->
-              new Step.Call(
+              new SequenceStep.Call(
                   "Auth/UserRevokeRole",
                   AuthUserRevokeRoleRequest.newBuilder().setName(user()).setRole(role()).build());
           case 9 ->
-              new Step.Call(
+              new SequenceStep.Call(
                   "Auth/RoleAdd", AuthRoleAddRequest.newBuilder().setName(role()).build());
           case 10 ->
-              new Step.Call(
+              new SequenceStep.Call(
                   "Auth/RoleGet", AuthRoleGetRequest.newBuilder().setRole(role()).build());
           case 11 -> deletedOrListed();
-          case 12 -> new Step.Call("Auth/RoleGrantPermission", permission(role()));
+          case 12 -> new SequenceStep.Call("Auth/RoleGrantPermission", permission(role()));
           default ->
-              new Step.Call(
+              new SequenceStep.Call(
                   "Auth/RoleRevokePermission",
                   AuthRoleRevokePermissionRequest.newBuilder()
                       .setRole(role())
@@ -114,16 +114,16 @@ final class UserGenerator {
     return call.by(random.nextInt(3) > 0 ? Server.ROOT : caller());
   }
 
-  private Step.Call deletedOrListed() {
+  private SequenceStep.Call deletedOrListed() {
     return random.nextBoolean()
-        ? new Step.Call("Auth/RoleList", AuthRoleListRequest.getDefaultInstance())
-        : new Step.Call(
+        ? new SequenceStep.Call("Auth/RoleList", AuthRoleListRequest.getDefaultInstance())
+        : new SequenceStep.Call(
             "Auth/RoleDelete", AuthRoleDeleteRequest.newBuilder().setRole(role()).build());
   }
 
   /// Never root's: the next sequence needs it.
-  private Step.Call changedPassword() {
-    return new Step.Call(
+  private SequenceStep.Call changedPassword() {
+    return new SequenceStep.Call(
         "Auth/UserChangePassword",
         AuthUserChangePasswordRequest.newBuilder()
             .setName(random.nextInt(6) == 0 ? "w" : "v")

@@ -106,11 +106,11 @@ final class WatchLog implements AutoCloseable {
       if (lastRevisions.contains(event.getKv().getModRevision())) {
         ended = true;
       } else {
-        lines.add(Step.text(Revisions.moved(event, -base)));
+        lines.add(SequenceStep.text(Revisions.moved(event, -base)));
       }
     }
     if (response.getCanceled() || response.getCompactRevision() > 0) {
-      lines.add(Step.text(moved(response).toBuilder().clearHeader().clearEvents().build()));
+      lines.add(SequenceStep.text(moved(response).toBuilder().clearHeader().clearEvents().build()));
       ended |= response.getCanceled();
     }
   }

@@ -35,7 +35,7 @@ final class BrokenSnapshotTest {
 
   @Test
   void snapshotThatBreaksMidway_goesOnWhereItWas() throws Exception {
-    try (var cluster = new Cluster(folder, 3).start()) {
+    try (var cluster = new FaultyCluster(folder, 3).start()) {
       MemberProcess late = cluster.follower();
       late.program().kill();
       MemberProcess leader = cluster.leader();
@@ -47,8 +47,8 @@ final class BrokenSnapshotTest {
       for (int i = 1; i <= BREAKS; i++) {
         long enough = before + i * BYTES_BETWEEN_BREAKS;
         Await.until("a part of the state has come", BOUND, () -> received(cluster, late) > enough);
-        cluster.network().wires(late.name(), Wire::refuse);
-        cluster.network().wires(late.name(), Wire::admit);
+        cluster.network().wires(late.name(), LinkProxy::refuse);
+        cluster.network().wires(late.name(), LinkProxy::admit);
       }
       cluster.heal();
       assertThat(counter(late, "etcd_network_snapshot_receive_success")).isPositive();
@@ -59,7 +59,7 @@ final class BrokenSnapshotTest {
     }
   }
 
-  private static long received(Cluster cluster, MemberProcess member) {
+  private static long received(FaultyCluster cluster, MemberProcess member) {
     var sum = new AtomicLong();
     cluster.network().inbound(member.name(), way -> sum.set(sum.get() + way.passed()));
     return sum.get();
@@ -79,7 +79,7 @@ final class BrokenSnapshotTest {
 
   /// The logs of the others no longer reach back to where the late one is: what was written since
   /// has filled their first segments, and now their states are durable.
-  private static void cutLogs(Cluster cluster, MemberProcess late) {
+  private static void cutLogs(FaultyCluster cluster, MemberProcess late) {
     for (int i = 0; i < cluster.size(); i++) {
       if (!cluster.member(i).equals(late)) {
         new Fault.Defragment(i).begin(cluster);

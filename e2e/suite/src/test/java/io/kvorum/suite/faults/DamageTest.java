@@ -115,7 +115,7 @@ final class DamageTest {
 
   @Test
   void damagedMember_servesAllOrEndsWithALineThatSaysWhatToDo() throws Exception {
-    try (var cluster = new Cluster(folder, 3).start()) {
+    try (var cluster = new FaultyCluster(folder, 3).start()) {
       MemberProcess victim = cluster.follower();
       Path data = victim.dataFolder().resolve("member");
       long revision = fill(cluster, victim);
@@ -143,7 +143,7 @@ final class DamageTest {
   }
 
   /// Data in tables, which are read when they are needed, and behind them segments of log.
-  private static long fill(Cluster cluster, MemberProcess victim) throws IOException {
+  private static long fill(FaultyCluster cluster, MemberProcess victim) throws IOException {
     long _ = write(cluster);
     defragment(cluster, victim);
     for (int life = 2; life < WRITINGS; life++) {
@@ -157,7 +157,7 @@ final class DamageTest {
     return revision;
   }
 
-  private static void defragment(Cluster cluster, MemberProcess member) {
+  private static void defragment(FaultyCluster cluster, MemberProcess member) {
     for (int i = 0; i < cluster.size(); i++) {
       if (cluster.member(i).equals(member)) {
         new Fault.Defragment(i).begin(cluster);
@@ -166,7 +166,7 @@ final class DamageTest {
   }
 
   /// Returns the revision of the last write.
-  private static long write(Cluster cluster) {
+  private static long write(FaultyCluster cluster) {
     long revision = 0;
     var random = new SplittableRandom(1);
     var value = new StringBuilder();
@@ -187,10 +187,10 @@ final class DamageTest {
     Damage.copy(sound, data);
   }
 
-  private static void assertEnds(Cluster cluster, MemberProcess victim, Row row) {
+  private static void assertEnds(FaultyCluster cluster, MemberProcess victim, Row row) {
     cluster.launch(victim);
     Program program = victim.program();
-    int code = program.awaitExit(Cluster.BOUND);
+    int code = program.awaitExit(FaultyCluster.BOUND);
     String last = lastLine(program);
     assertThat(code).as("%s: %s", row.what(), last).isEqualTo(row.code());
     assertThat(last).as(row.what()).contains(row.why(), row.remedy());
@@ -206,7 +206,7 @@ final class DamageTest {
   }
 
   /// A write that was under way when the power went, of which nobody has heard.
-  private static void assertTornTail_doesNotMatter(Cluster cluster, MemberProcess victim)
+  private static void assertTornTail_doesNotMatter(FaultyCluster cluster, MemberProcess victim)
       throws IOException {
     tear(segment(victim.dataFolder().resolve("member"), -1));
     cluster.launch(victim);
@@ -216,7 +216,7 @@ final class DamageTest {
 
   /// The very last record: that looks like a torn tail to the member alone. The leader that counts
   /// on it stops the member; a later one sends it again.
-  private static void assertLostRecord_isFoundOrSentAgain(Cluster cluster, MemberProcess victim)
+  private static void assertLostRecord_isFoundOrSentAgain(FaultyCluster cluster, MemberProcess victim)
       throws IOException {
     victim.program().kill();
     flipEnd(segment(victim.dataFolder().resolve("member"), -1));
@@ -225,18 +225,18 @@ final class DamageTest {
     long revision = cluster.status(cluster.leader()).getHeader().getRevision();
     Await.until(
         "it has ended or has everything",
-        Cluster.BOUND,
+        FaultyCluster.BOUND,
         () -> !program.isAlive() || cluster.status(victim).getHeader().getRevision() >= revision);
     if (program.isAlive()) {
       cluster.assertEqualContent();
     } else {
-      assertThat(program.awaitExit(Cluster.BOUND)).isEqualTo(66);
+      assertThat(program.awaitExit(FaultyCluster.BOUND)).isEqualTo(66);
       assertThat(lastLine(program)).contains("this member had acknowledged", REPLACE);
     }
   }
 
   /// A block of a table is looked at when it is needed: a client is never shown what is not so.
-  private static void assertDamageOnReading_isFound(Cluster cluster, MemberProcess victim)
+  private static void assertDamageOnReading_isFound(FaultyCluster cluster, MemberProcess victim)
       throws IOException {
     defragment(cluster, victim);
     victim.program().kill();
@@ -246,7 +246,7 @@ final class DamageTest {
     long last = cluster.status(cluster.leader()).getHeader().getRevision();
     assertThat(readsAll(victim, last)).as("the damaged block was read").isFalse();
     Row row = row("block of a table", _ -> {}, 67, "checksum mismatch");
-    assertThat(victim.program().awaitExit(Cluster.BOUND)).isEqualTo(row.code());
+    assertThat(victim.program().awaitExit(FaultyCluster.BOUND)).isEqualTo(row.code());
     assertThat(lastLine(victim.program())).contains(row.why(), row.remedy());
   }
 
@@ -274,10 +274,10 @@ final class DamageTest {
   }
 
   /// Room is made, and it starts again.
-  private static void assertFullDisk_isTold(Cluster cluster, MemberProcess victim) {
+  private static void assertFullDisk_isTold(FaultyCluster cluster, MemberProcess victim) {
     Fault.FillDisk.fill(victim.program());
     long _ = write(cluster);
-    assertThat(victim.program().awaitExit(Cluster.BOUND)).isEqualTo(74);
+    assertThat(victim.program().awaitExit(FaultyCluster.BOUND)).isEqualTo(74);
     assertThat(lastLine(victim.program()))
         .contains("the disk failed", "make room on the disk", "start the member again");
     cluster.launch(victim);
@@ -285,7 +285,7 @@ final class DamageTest {
   }
 
   /// It has voted and acknowledged, and nobody knows what.
-  private static void assertEmptyDirectory_isRefused(Cluster cluster, MemberProcess victim)
+  private static void assertEmptyDirectory_isRefused(FaultyCluster cluster, MemberProcess victim)
       throws IOException {
     victim.program().kill();
     delete(victim.dataFolder());
@@ -293,13 +293,13 @@ final class DamageTest {
     while (code == CONFIGURATION) {
       // Peers that are too slow to say who it is are asked again by another start.
       cluster.launch(victim);
-      code = victim.program().awaitExit(Cluster.BOUND);
+      code = victim.program().awaitExit(FaultyCluster.BOUND);
     }
     assertThat(code).as(lastLine(victim.program())).isEqualTo(64);
     assertThat(lastLine(victim.program())).contains("has already been bootstrapped", REPLACE);
   }
 
-  private static void assertAllThere(Cluster cluster, long revision) {
+  private static void assertAllThere(FaultyCluster cluster, long revision) {
     cluster.assertEqualContent();
     for (int i = 0; i < cluster.size(); i++) {
       try (var client = new StoreClient(cluster.member(i).endpoint())) {

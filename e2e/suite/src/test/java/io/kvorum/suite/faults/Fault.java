@@ -15,23 +15,23 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/// Something bad that is done to a cluster, and undone by `Cluster.heal` unless it says otherwise.
+/// Something bad that is done to a cluster, and undone by `FaultyCluster.heal` unless it says otherwise.
 /// Members are meant by their place among those of the moment.
 sealed interface Fault {
 
-  void begin(Cluster cluster) throws IOException;
+  void begin(FaultyCluster cluster) throws IOException;
 
   /// kill -9.
   record Kill(int member) implements Fault {
     @Override
-    public void begin(Cluster cluster) {
+    public void begin(FaultyCluster cluster) {
       cluster.member(member).program().kill();
     }
   }
 
   record KillAll() implements Fault {
     @Override
-    public void begin(Cluster cluster) {
+    public void begin(FaultyCluster cluster) {
       for (int i = 0; i < cluster.size(); i++) {
         cluster.member(i).program().kill();
       }
@@ -41,17 +41,17 @@ sealed interface Fault {
   /// A member is asked to stop, which makes its state durable, so that its log can be cut.
   record Stop(int member) implements Fault {
     @Override
-    public void begin(Cluster cluster) {
+    public void begin(FaultyCluster cluster) {
       Program program = cluster.member(member).program();
       program.terminate();
-      assertThat(program.awaitExit(Cluster.BOUND)).as("stopped on request").isZero();
+      assertThat(program.awaitExit(FaultyCluster.BOUND)).as("stopped on request").isZero();
     }
   }
 
   /// SIGSTOP: it holds its connections, and wakes up in a world that has gone on.
   record Pause(int member) implements Fault {
     @Override
-    public void begin(Cluster cluster) {
+    public void begin(FaultyCluster cluster) {
       cluster.member(member).program().signal("STOP");
     }
   }
@@ -59,49 +59,49 @@ sealed interface Fault {
   /// Nothing comes or goes.
   record Isolate(int member) implements Fault {
     @Override
-    public void begin(Cluster cluster) {
+    public void begin(FaultyCluster cluster) {
       String name = cluster.member(member).name();
-      cluster.network().inbound(name, Way::hold);
-      cluster.network().outbound(name, Way::hold);
+      cluster.network().inbound(name, LinkCondition::hold);
+      cluster.network().outbound(name, LinkCondition::hold);
     }
   }
 
   /// It hears nothing, but is heard.
   record Deafen(int member) implements Fault {
     @Override
-    public void begin(Cluster cluster) {
-      cluster.network().inbound(cluster.member(member).name(), Way::hold);
+    public void begin(FaultyCluster cluster) {
+      cluster.network().inbound(cluster.member(member).name(), LinkCondition::hold);
     }
   }
 
   /// It is not heard, but hears.
   record Mute(int member) implements Fault {
     @Override
-    public void begin(Cluster cluster) {
-      cluster.network().outbound(cluster.member(member).name(), Way::hold);
+    public void begin(FaultyCluster cluster) {
+      cluster.network().outbound(cluster.member(member).name(), LinkCondition::hold);
     }
   }
 
   /// Its connections break, and no new ones come about.
   record Unplug(int member) implements Fault {
     @Override
-    public void begin(Cluster cluster) {
-      cluster.network().wires(cluster.member(member).name(), Wire::refuse);
+    public void begin(FaultyCluster cluster) {
+      cluster.network().wires(cluster.member(member).name(), LinkProxy::refuse);
     }
   }
 
   /// Its connections break once.
   record Reset(int member) implements Fault {
     @Override
-    public void begin(Cluster cluster) {
-      cluster.network().wires(cluster.member(member).name(), Wire::reset);
+    public void begin(FaultyCluster cluster) {
+      cluster.network().wires(cluster.member(member).name(), LinkProxy::reset);
     }
   }
 
   /// One way between two members is cut.
   record CutWay(int from, int to) implements Fault {
     @Override
-    public void begin(Cluster cluster) {
+    public void begin(FaultyCluster cluster) {
       cluster.network().way(cluster.member(from).name(), cluster.member(to).name()).hold();
     }
   }
@@ -109,7 +109,7 @@ sealed interface Fault {
   /// Everything that it says comes late.
   record Delay(int member, long millis) implements Fault {
     @Override
-    public void begin(Cluster cluster) {
+    public void begin(FaultyCluster cluster) {
       cluster.network().outbound(cluster.member(member).name(), way -> way.delay(millis));
     }
   }
@@ -117,7 +117,7 @@ sealed interface Fault {
   /// Little gets through to it at a time.
   record Throttle(int member, long bytesPerSecond) implements Fault {
     @Override
-    public void begin(Cluster cluster) {
+    public void begin(FaultyCluster cluster) {
       cluster.network().inbound(cluster.member(member).name(), way -> way.limit(bytesPerSecond));
     }
   }
@@ -125,7 +125,7 @@ sealed interface Fault {
   /// The members fall into two groups; the smaller one is of those up to `count`.
   record Split(int count) implements Fault {
     @Override
-    public void begin(Cluster cluster) {
+    public void begin(FaultyCluster cluster) {
       for (int i = 0; i < count; i++) {
         for (int j = count; j < cluster.size(); j++) {
           cluster.network().way(cluster.member(i).name(), cluster.member(j).name()).hold();
@@ -140,10 +140,10 @@ sealed interface Fault {
     static final int DISK_FAILED = 74;
 
     @Override
-    public void begin(Cluster cluster) {
+    public void begin(FaultyCluster cluster) {
       Program program = cluster.member(member).program();
       fill(program);
-      assertThat(program.awaitExit(Cluster.BOUND)).as(program.errors()).isEqualTo(DISK_FAILED);
+      assertThat(program.awaitExit(FaultyCluster.BOUND)).as(program.errors()).isEqualTo(DISK_FAILED);
     }
 
     /// A limit on the size of files that is below what they have: every write is refused. It needs
@@ -159,7 +159,7 @@ sealed interface Fault {
   /// Another member is to lead.
   record MoveLeader(int target) implements Fault {
     @Override
-    public void begin(Cluster cluster) {
+    public void begin(FaultyCluster cluster) {
       MemberProcess wanted = cluster.member(target);
       try (var client = new StoreClient(cluster.leader().endpoint())) {
         var _ =
@@ -176,7 +176,7 @@ sealed interface Fault {
   /// All files are written anew, and the state becomes durable.
   record Defragment(int member) implements Fault {
     @Override
-    public void begin(Cluster cluster) {
+    public void begin(FaultyCluster cluster) {
       try (var client = new StoreClient(cluster.member(member).endpoint())) {
         var _ =
             MaintenanceGrpc.newBlockingStub(client.channel())
@@ -189,7 +189,7 @@ sealed interface Fault {
   /// A member is lost with its data, removed, and a new one takes its place.
   record Replace(int member) implements Fault {
     @Override
-    public void begin(Cluster cluster) throws IOException {
+    public void begin(FaultyCluster cluster) throws IOException {
       var _ = cluster.replace(cluster.member(member));
     }
   }
@@ -197,7 +197,7 @@ sealed interface Fault {
   /// A new member joins first, then another leaves.
   record Exchange(int member) implements Fault {
     @Override
-    public void begin(Cluster cluster) throws IOException {
+    public void begin(FaultyCluster cluster) throws IOException {
       MemberProcess leaving = cluster.member(member);
       var _ = cluster.grow();
       cluster.remove(leaving);

@@ -64,8 +64,8 @@ final class FireTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void historyUnderFaults_isLinearizable(long seed) throws Exception {
-    var swarm = new Swarm(seed, members(seed));
-    try (var cluster = new Cluster(Files.createDirectories(folder), members(seed))) {
+    var swarm = new RandomFaults(seed, members(seed));
+    try (var cluster = new FaultyCluster(Files.createDirectories(folder), members(seed))) {
       try {
         burn(seed, swarm, cluster.start());
       } catch (Exception | Error failure) {
@@ -77,7 +77,7 @@ final class FireTest {
     }
   }
 
-  private static void burn(long seed, Swarm swarm, Cluster cluster) throws Exception {
+  private static void burn(long seed, RandomFaults swarm, FaultyCluster cluster) throws Exception {
     long began = System.nanoTime();
     Workload load = load(cluster);
     for (int i = 0; i < STRIKES; i++) {
@@ -97,7 +97,7 @@ final class FireTest {
         TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - burnt));
   }
 
-  private static Workload load(Cluster cluster) {
+  private static Workload load(FaultyCluster cluster) {
     return Workload.startAll(
         CLIENTS,
         "fire/",
@@ -110,7 +110,7 @@ final class FireTest {
   /// serializable reads are linearizable, which nothing but the history tells.
   @Test
   void staleReads_ofAMemberThatIsCutOff_areRefusedByTheJudge() throws Exception {
-    try (var cluster = new Cluster(folder, 3).start()) {
+    try (var cluster = new FaultyCluster(folder, 3).start()) {
       MemberProcess behind = cluster.follower();
       Workload load =
           Workload.start(
@@ -120,8 +120,8 @@ final class FireTest {
               () -> cluster.endpoints().stream().filter(e -> !e.equals(behind.endpoint())).toList(),
               endpoint -> new StoreClient(endpoint, PATIENCE));
       awaitWrites(load);
-      cluster.network().inbound(behind.name(), Way::hold);
-      cluster.network().outbound(behind.name(), Way::hold);
+      cluster.network().inbound(behind.name(), LinkCondition::hold);
+      cluster.network().outbound(behind.name(), LinkCondition::hold);
       awaitWrites(load);
       load.falsify(behind.endpoint(), LIES);
       cluster.heal();

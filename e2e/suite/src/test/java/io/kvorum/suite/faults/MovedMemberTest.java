@@ -15,7 +15,7 @@ final class MovedMemberTest {
 
   @Test
   void movedMember_isFoundByItsName() throws Exception {
-    try (var cluster = new Cluster(folder, 3).start()) {
+    try (var cluster = new FaultyCluster(folder, 3).start()) {
       MemberProcess moved = cluster.follower();
       moved.program().kill();
       cluster.network().move(moved);

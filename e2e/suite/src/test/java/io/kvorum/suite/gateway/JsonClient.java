@@ -45,7 +45,7 @@ final class JsonClient implements AutoCloseable {
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(BOUND).build();
   private final Map<String, Open> streams = new HashMap<>();
 
-  private final Map<String, SocketTape.Open> sockets = new HashMap<>();
+  private final Map<String, WebSocketRecording.Open> sockets = new HashMap<>();
 
   /// A stream that is being read.
   private record Open(Stream<String> lines, Iterator<String> next) {}
@@ -87,7 +87,7 @@ final class JsonClient implements AutoCloseable {
       }
       case "socket" -> {
         URI url = URI.create(this.url.replaceFirst("^http", "ws") + args.get(1));
-        sockets.put(args.getFirst(), SocketTape.open(http, url, token));
+        sockets.put(args.getFirst(), WebSocketRecording.open(http, url, token));
         yield "ok";
       }
       case "say" -> {
@@ -185,8 +185,8 @@ final class JsonClient implements AutoCloseable {
     return open;
   }
 
-  private SocketTape.Open socket(String name) {
-    SocketTape.Open open = sockets.get(name);
+  private WebSocketRecording.Open socket(String name) {
+    WebSocketRecording.Open open = sockets.get(name);
     if (open == null) {
       throw new IllegalArgumentException("no socket " + name + " was opened");
     }

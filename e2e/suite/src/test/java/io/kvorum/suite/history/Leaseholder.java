@@ -25,7 +25,7 @@ final class Leaseholder {
   private final String prefix;
   private final RandomGenerator random;
   private final History history;
-  private final Queue<LeaseLife> lives = new ConcurrentLinkedQueue<>();
+  private final Queue<LeaseHistory> lives = new ConcurrentLinkedQueue<>();
   private long serial;
 
   Leaseholder(int number, String prefix, RandomGenerator random, History history) {
@@ -35,21 +35,21 @@ final class Leaseholder {
     this.history = history;
   }
 
-  List<LeaseLife> lives() {
+  List<LeaseHistory> lives() {
     return List.copyOf(lives);
   }
 
   /// Lives through one lease, or as much of it as the member answers; whether it answered at all.
   boolean live(StoreClient client) {
     long id = 1_000_000L * (number + 1) + ++serial;
-    var renewals = new ArrayList<LeaseLife.Renewal>();
-    long revoked = LeaseLife.NEVER;
+    var renewals = new ArrayList<LeaseHistory.Renewal>();
+    long revoked = LeaseHistory.NEVER;
     try {
       renewals.add(grant(client, id));
       int keys = random.nextInt(1, 4);
       for (int i = 0; i < keys; i++) {
-        var put = new Operation.Put(prefix + i, "l" + number + "-" + serial + "-" + i, id);
-        var _ = history.perform(client, Operation.Write.of(put));
+        var put = new RecordedOperation.Put(prefix + i, "l" + number + "-" + serial + "-" + i, id);
+        var _ = history.perform(client, RecordedOperation.Write.of(put));
       }
       for (int left = random.nextInt(MOST_RENEWALS); left > 0; left--) {
         renewals.add(renew(client, id));
@@ -62,7 +62,7 @@ final class Leaseholder {
       // The member has failed, or the lease has ended: what was heard of it by then counts.
     } finally {
       if (!renewals.isEmpty()) {
-        lives.add(new LeaseLife(id, List.copyOf(renewals), revoked));
+        lives.add(new LeaseHistory(id, List.copyOf(renewals), revoked));
       }
     }
     return !renewals.isEmpty();
@@ -73,21 +73,21 @@ final class Leaseholder {
         .withDeadlineAfter(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  private static LeaseLife.Renewal grant(StoreClient client, long id) {
+  private static LeaseHistory.Renewal grant(StoreClient client, long id) {
     long invoked = System.nanoTime();
     long seconds =
         leases(client)
             .leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(SECONDS).build())
             .getTTL();
-    return new LeaseLife.Renewal(invoked, seconds);
+    return new LeaseHistory.Renewal(invoked, seconds);
   }
 
-  private static LeaseLife.Renewal renew(StoreClient client, long id) {
+  private static LeaseHistory.Renewal renew(StoreClient client, long id) {
     long invoked = System.nanoTime();
     long seconds = client.renew(id, PATIENCE);
     if (seconds <= 0) {
       throw Status.NOT_FOUND.withDescription("the lease has ended").asRuntimeException();
     }
-    return new LeaseLife.Renewal(invoked, seconds);
+    return new LeaseHistory.Renewal(invoked, seconds);
   }
 }

@@ -20,11 +20,11 @@ import io.kvorum.node.proto.etcd.ResponseOp;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.proto.mvcc.KeyValue;
-import io.kvorum.suite.history.Operation.Guard;
-import io.kvorum.suite.history.Operation.Put;
-import io.kvorum.suite.history.Operation.Read;
-import io.kvorum.suite.history.Operation.Row;
-import io.kvorum.suite.history.Operation.Write;
+import io.kvorum.suite.history.RecordedOperation.Guard;
+import io.kvorum.suite.history.RecordedOperation.Put;
+import io.kvorum.suite.history.RecordedOperation.Read;
+import io.kvorum.suite.history.RecordedOperation.Row;
+import io.kvorum.suite.history.RecordedOperation.Write;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -116,31 +116,31 @@ public final class StoreClient implements AutoCloseable {
   }
 
   /// Asks, by the plainest call that says it. An answer that is an error is thrown.
-  Operation.Result ask(Operation.Request request) {
+  RecordedOperation.Result ask(RecordedOperation.Request request) {
     return switch (request) {
       case Read read -> {
         RangeResponse response = kv().range(request(read));
-        yield new Operation.Seen(
+        yield new RecordedOperation.Seen(
             response.getHeader().getRevision(), rows(response), response.getCount());
       }
       case Write write -> ask(write);
     };
   }
 
-  private Operation.Result ask(Write write) {
+  private RecordedOperation.Result ask(Write write) {
     int parts = write.guards().size() + write.puts().size() + write.deletes().size();
     if (parts == 1 && write.puts().size() == 1) {
       long revision = kv().put(request(write.puts().getFirst())).getHeader().getRevision();
-      return new Operation.Written(revision, 0);
+      return new RecordedOperation.Written(revision, 0);
     }
     if (parts == 1 && write.deletes().size() == 1) {
       DeleteRangeResponse response = kv().deleteRange(request(write.deletes().getFirst()));
-      return new Operation.Written(response.getHeader().getRevision(), response.getDeleted());
+      return new RecordedOperation.Written(response.getHeader().getRevision(), response.getDeleted());
     }
     return transact(write);
   }
 
-  private Operation.Result transact(Write write) {
+  private RecordedOperation.Result transact(Write write) {
     var txn = TxnRequest.newBuilder();
     for (Guard guard : write.guards()) {
       txn.addCompare(
@@ -160,10 +160,10 @@ public final class StoreClient implements AutoCloseable {
     long revision = response.getHeader().getRevision();
     List<ResponseOp> answers = response.getResponsesList();
     return response.getSucceeded()
-        ? new Operation.Written(
+        ? new RecordedOperation.Written(
             revision,
             answers.stream().mapToLong(op -> op.getResponseDeleteRange().getDeleted()).sum())
-        : new Operation.Refused(
+        : new RecordedOperation.Refused(
             revision,
             answers.stream().flatMap(op -> rows(op.getResponseRange()).stream()).toList());
   }

@@ -34,7 +34,7 @@ public final class Workload {
   private final AtomicLong visits = new AtomicLong();
   private final List<Thread> clients = new ArrayList<>();
   private final List<Leaseholder> leaseholders = new ArrayList<>();
-  private final List<Watcher> watchers = new ArrayList<>();
+  private final List<ResumingWatcher> watchers = new ArrayList<>();
   private volatile boolean stopping;
 
   private Workload(
@@ -69,7 +69,7 @@ public final class Workload {
       Function<String, StoreClient> connect) {
     var workload = new Workload(connect, endpoints, prefix, pause);
     for (int i = 0; i < clients; i++) {
-      var requests = new Requests(i, prefix, false);
+      var requests = new RequestGenerator(i, prefix, false);
       workload.run(
           i,
           client -> {
@@ -93,7 +93,7 @@ public final class Workload {
       Function<String, StoreClient> connect) {
     var workload = new Workload(connect, endpoints, prefix, pause);
     for (int i = 0; i < clients; i++) {
-      var requests = new Requests(i, prefix, true);
+      var requests = new RequestGenerator(i, prefix, true);
       workload.run(
           i,
           client -> {
@@ -106,7 +106,7 @@ public final class Workload {
       var holder = new Leaseholder(i, prefix, new SplittableRandom(i), workload.history);
       workload.leaseholders.add(holder);
       workload.run(i, holder::live);
-      workload.watchers.add(Watcher.start(i, workload.watched(), workload::anyClient));
+      workload.watchers.add(ResumingWatcher.start(i, workload.watched(), workload::anyClient));
     }
     return workload;
   }
@@ -133,14 +133,14 @@ public final class Workload {
   /// judges by it what all clients were told.
   public List<String> violations(List<String> members) throws Exception {
     awaitLeases(members.getFirst());
-    List<Change> record = record(members.getFirst());
+    List<KeyChange> record = record(members.getFirst());
     var found = new ArrayList<String>();
     for (String member : members.subList(1, members.size())) {
       if (!record(member).equals(record)) {
         found.add(member + " has another record than " + members.getFirst());
       }
     }
-    found.addAll(Judge.violations(testimony(record), record));
+    found.addAll(HistoryChecker.violations(testimony(record), record));
     return found;
   }
 
@@ -156,8 +156,8 @@ public final class Workload {
 
   /// How often each kind of result was seen, for the test's own report.
   public String summary() {
-    List<Operation> operations = history.operations();
-    long unknown = operations.stream().filter(o -> o.result() instanceof Operation.Unknown).count();
+    List<RecordedOperation> operations = history.operations();
+    long unknown = operations.stream().filter(o -> o.result() instanceof RecordedOperation.Unknown).count();
     return "%d operations, %d writes acknowledged, %d outcomes unknown, %d leases"
         .formatted(operations.size(), acknowledged.get(), unknown, lives().size());
   }
@@ -165,14 +165,14 @@ public final class Workload {
   /// What became of operations whose outcome is unknown.
   public List<String> failures() {
     return history.operations().stream()
-        .map(Operation::result)
-        .filter(Operation.Unknown.class::isInstance)
+        .map(RecordedOperation::result)
+        .filter(RecordedOperation.Unknown.class::isInstance)
         .map(Object::toString)
         .distinct()
         .toList();
   }
 
-  private List<LeaseLife> lives() {
+  private List<LeaseHistory> lives() {
     return leaseholders.stream().flatMap(holder -> holder.lives().stream()).toList();
   }
 
@@ -196,17 +196,17 @@ public final class Workload {
             }));
   }
 
-  private boolean visit(StoreClient client, Requests requests) {
+  private boolean visit(StoreClient client, RequestGenerator requests) {
     for (int i = 0; i < OPERATIONS_PER_VISIT && !stopping; i++) {
-      Operation.Request request = requests.next();
-      Operation.Result result = history.perform(client, request);
+      RecordedOperation.Request request = requests.next();
+      RecordedOperation.Result result = history.perform(client, request);
       requests.heard(request, result);
       switch (result) {
-        case Operation.Written _ -> acknowledged.incrementAndGet();
-        case Operation.Unknown _ -> {
+        case RecordedOperation.Written _ -> acknowledged.incrementAndGet();
+        case RecordedOperation.Unknown _ -> {
           return false;
         }
-        case Operation.Seen _, Operation.Refused _ -> {}
+        case RecordedOperation.Seen _, RecordedOperation.Refused _ -> {}
       }
       LockSupport.parkNanos(pause.toNanos());
     }
@@ -227,42 +227,42 @@ public final class Workload {
     if (leaseholders.isEmpty()) {
       return;
     }
-    var leased = new Operation.Read(Span.below(prefix + "lease/"), false, 0, 0);
+    var leased = new RecordedOperation.Read(Span.below(prefix + "lease/"), false, 0, 0);
     try (var client = connect.apply(member)) {
       Await.until(
           "leases that nobody renews end",
           BOUND,
-          () -> client.ask(leased) instanceof Operation.Seen seen && seen.count() == 0);
+          () -> client.ask(leased) instanceof RecordedOperation.Seen seen && seen.count() == 0);
     }
   }
 
-  private Testimony testimony(List<Change> record) throws InterruptedException {
+  private ClientHistories testimony(List<KeyChange> record) throws InterruptedException {
     long last = record.isEmpty() ? 0 : record.getLast().revision();
-    var watches = new ArrayList<Watching>();
-    for (Watcher watcher : watchers) {
+    var watches = new ArrayList<WatchHistory>();
+    for (ResumingWatcher watcher : watchers) {
       Await.until("the watcher has seen all, up to " + last, BOUND, () -> watcher.seen() >= last);
       watches.add(watcher.stop());
     }
-    return new Testimony(history.operations(), lives(), watches);
+    return new ClientHistories(history.operations(), lives(), watches);
   }
 
   /// Every change since the store began, as the member's watch tells it up to a fresh write.
-  private List<Change> record(String endpoint) throws InterruptedException {
+  private List<KeyChange> record(String endpoint) throws InterruptedException {
     try (var client = connect.apply(endpoint)) {
       String mark = prefix + "end";
       long end = client.put(mark, "end-of-record");
-      var changes = new ArrayList<Change>();
-      try (var stream = new WatchStream(client, Span.below(prefix), 1)) {
+      var changes = new ArrayList<KeyChange>();
+      try (var stream = new BlockingWatch(client, Span.below(prefix), 1)) {
         long deadline = System.nanoTime() + BOUND.toNanos();
         while (changes.isEmpty() || changes.getLast().revision() < end) {
           switch (stream.poll(POLL_MILLIS)) {
-            case WatchStream.Next.Response(WatchResponse response, _) -> {
+            case BlockingWatch.Next.Response(WatchResponse response, _) -> {
               if (response.getCanceled()) {
                 throw new IllegalStateException("watch canceled: " + response);
               }
-              changes.addAll(WatchStream.changes(response));
+              changes.addAll(BlockingWatch.changes(response));
             }
-            case WatchStream.Next.End(Throwable failure) ->
+            case BlockingWatch.Next.End(Throwable failure) ->
                 throw new IllegalStateException("the watch ended early", failure);
             case null -> {
               if (System.nanoTime() > deadline) {

@@ -13,7 +13,7 @@ import io.kvorum.suite.members.Product;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.hostile.RudeConnection;
+import io.kvorum.testkit.hostile.RawHttp2Connection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,34 +62,34 @@ final class MemoryLimitTest {
               .with(flags.toArray(String[]::new))
               .with("--quota-backend-bytes=" + (8L << 30)));
       member.awaitHealthy();
-      polite.put(Hoard.READ, "v".repeat(Hoard.BYTES));
+      polite.put(MemoryAttack.READ, "v".repeat(MemoryAttack.BYTES));
 
       writeLargeValues(member, megabytes);
       assertWithin(member, megabytes, group + ", values of 1 MB");
 
-      for (Hoard hoard : Hoard.values()) {
-        var hoarders = new ArrayList<RudeConnection>();
+      for (MemoryAttack hoard : MemoryAttack.values()) {
+        var hoarders = new ArrayList<RawHttp2Connection>();
         while (hoarders.size() < HOARDERS) {
-          hoarders.add(hoard(member, hoard, (megabytes << 20) / Hoard.BYTES / HOARDERS));
+          hoarders.add(hoard(member, hoard, (megabytes << 20) / MemoryAttack.BYTES / HOARDERS));
         }
         member
             .program()
             .awaitWhileAlive(
                 "a put beside " + hoard,
                 BOUND,
-                () -> polite.put(Hoard.WATCHED, "v".repeat(200_000)) > 0);
-        assertThat(polite.get(Hoard.READ, false).getCount()).isOne();
+                () -> polite.put(MemoryAttack.WATCHED, "v".repeat(200_000)) > 0);
+        assertThat(polite.get(MemoryAttack.READ, false).getCount()).isOne();
         assertWithin(member, megabytes, group + ", " + hoard);
-        for (RudeConnection hoarder : hoarders) {
+        for (RawHttp2Connection hoarder : hoarders) {
           hoarder.close();
         }
       }
     }
   }
 
-  private static RudeConnection hoard(MemberProcess member, Hoard hoard, int pieces)
+  private static RawHttp2Connection hoard(MemberProcess member, MemoryAttack hoard, int pieces)
       throws Exception {
-    var connection = new RudeConnection(member.address(), hoard.port());
+    var connection = new RawHttp2Connection(member.address(), hoard.port());
     IntStream.range(0, pieces)
         .forEach(piece -> connection.send(frames -> hoard.add(frames, 2 * piece + 1)));
     assertThat(connection.awaitRead(BOUND)).as("%s is read", hoard).isTrue();
@@ -144,7 +144,7 @@ final class MemoryLimitTest {
             .start("--enable-v2", "--quota-backend-bytes=200000")) {
       String keys = "http://" + cluster.endpoints() + "/v2/keys/queue";
       Program.Launch post =
-          Program.command("curl", "-s", keys, "-d", "value=" + "v".repeat(Hoard.BYTES));
+          Program.command("curl", "-s", keys, "-d", "value=" + "v".repeat(MemoryAttack.BYTES));
       assertThat(post.run(BOUND).output()).contains("\"action\":\"create\"");
 
       Await.until(

@@ -49,8 +49,8 @@ final class Cacher {
         WatchRequest.newBuilder()
             .setCreateRequest(
                 WatchCreateRequest.newBuilder()
-                    .setKey(Registry.bytes(prefix))
-                    .setRangeEnd(Registry.endOf(prefix))
+                    .setKey(ApiServerStorage.bytes(prefix))
+                    .setRangeEnd(ApiServerStorage.endOf(prefix))
                     .setStartRevision(fromRevision)
                     .setPrevKv(true)
                     .setProgressNotify(true))

@@ -47,7 +47,7 @@ final class KubeShapesTest {
   @TempDir private static Path folder;
 
   private static final Map<Product, MemberCluster> MEMBERS = new EnumMap<>(Product.class);
-  private static final Map<Product, Registry> REGISTRIES = new EnumMap<>(Product.class);
+  private static final Map<Product, ApiServerStorage> REGISTRIES = new EnumMap<>(Product.class);
 
   @BeforeAll
   static void start() throws IOException {
@@ -55,18 +55,18 @@ final class KubeShapesTest {
       Path data = Files.createTempDirectory(folder, "member");
       MemberCluster member = new MemberCluster(product, data, 1).start();
       MEMBERS.put(product, member);
-      REGISTRIES.put(product, new Registry(member.endpoints()));
+      REGISTRIES.put(product, new ApiServerStorage(member.endpoints()));
     }
   }
 
   @AfterAll
   static void stop() {
-    REGISTRIES.values().forEach(Registry::close);
+    REGISTRIES.values().forEach(ApiServerStorage::close);
     MEMBERS.values().forEach(MemberCluster::close);
   }
 
-  private static Registry registry(Product product) {
-    Registry registry = REGISTRIES.get(product);
+  private static ApiServerStorage registry(Product product) {
+    ApiServerStorage registry = REGISTRIES.get(product);
     if (registry == null) {
       throw new IllegalStateException(product + " was not started");
     }
@@ -76,7 +76,7 @@ final class KubeShapesTest {
   @ParameterizedTest
   @EnumSource
   void writes_areTransactionsOnTheRevisionSeen(Product product) {
-    Registry registry = registry(product);
+    ApiServerStorage registry = registry(product);
     String key = "/registry/pods/default/writes";
     assertThat(registry.get("/registry/health").getKvsCount()).isZero();
 
@@ -91,7 +91,7 @@ final class KubeShapesTest {
     assertThat(updated.getSucceeded()).isTrue();
     assertThat(updated.getHeader().getRevision()).isEqualTo(revision + 1);
     KeyValue conflicting = current(registry.update(key, "four", revision));
-    assertThat(conflicting.getValue()).isEqualTo(Registry.bytes("three"));
+    assertThat(conflicting.getValue()).isEqualTo(ApiServerStorage.bytes("three"));
     assertThat(conflicting.getModRevision()).isEqualTo(revision + 1);
 
     assertThat(current(registry.delete(key, revision))).isEqualTo(conflicting);
@@ -114,12 +114,12 @@ final class KubeShapesTest {
   @ParameterizedTest
   @EnumSource
   void lists_comeInPagesOfOneRevision(Product product) {
-    Registry registry = registry(product);
+    ApiServerStorage registry = registry(product);
     String prefix = "/registry/configmaps/" + product + "/";
     for (int i = 0; i < 50; i++) {
       registry.create(prefix + "%03d".formatted(i), "value");
     }
-    RangeResponse page = registry.page(Registry.bytes(prefix), prefix, 15, 0);
+    RangeResponse page = registry.page(ApiServerStorage.bytes(prefix), prefix, 15, 0);
     long revision = page.getHeader().getRevision();
     var counts = new ArrayList<Long>(List.of(page.getCount()));
     var names = new ArrayList<ByteString>();
@@ -145,7 +145,7 @@ final class KubeShapesTest {
   @ParameterizedTest
   @EnumSource
   void watches_tellWhatWasBefore(Product product) {
-    Registry registry = registry(product);
+    ApiServerStorage registry = registry(product);
     String prefix = "/registry/watched/" + product + "/";
     long start = registry.get(prefix).getHeader().getRevision();
     long first = registry.create(prefix + "a", "1").getHeader().getRevision();
@@ -159,9 +159,9 @@ final class KubeShapesTest {
     assertThat(events.stream().map(event -> event.getKv().getModRevision()))
         .containsExactly(first, first + 1, first + 2, first + 3);
     assertThat(events.get(0).hasPrevKv()).isFalse();
-    assertThat(events.get(1).getPrevKv().getValue()).isEqualTo(Registry.bytes("1"));
+    assertThat(events.get(1).getPrevKv().getValue()).isEqualTo(ApiServerStorage.bytes("1"));
     assertThat(events.get(2).getType()).isEqualTo(Event.EventType.DELETE);
-    assertThat(events.get(2).getPrevKv().getValue()).isEqualTo(Registry.bytes("2"));
+    assertThat(events.get(2).getPrevKv().getValue()).isEqualTo(ApiServerStorage.bytes("2"));
     assertThat(events.get(3).hasPrevKv()).isFalse();
     assertThat(cacher.follow("/registry/others/" + product + "/", start + 1)).isNotEqualTo(id);
   }
@@ -170,7 +170,7 @@ final class KubeShapesTest {
   @ParameterizedTest
   @EnumSource
   void progress_isAnsweredBehindAllEvents(Product product) {
-    Registry registry = registry(product);
+    ApiServerStorage registry = registry(product);
     String prefix = "/registry/progress/" + product + "/";
     Cacher cacher = registry.watch();
     cacher.follow(prefix, registry.get(prefix).getHeader().getRevision() + 1);
@@ -194,7 +194,7 @@ final class KubeShapesTest {
   @ParameterizedTest
   @EnumSource
   void expiredEvents_goInOneRevision(Product product) {
-    Registry registry = registry(product);
+    ApiServerStorage registry = registry(product);
     String prefix = "/registry/events/" + product + "/";
     Cacher cacher = registry.watch();
     cacher.follow(prefix, registry.get(prefix).getHeader().getRevision() + 1);
@@ -222,7 +222,7 @@ final class KubeShapesTest {
   @ParameterizedTest
   @EnumSource
   void compaction_isClaimedByOneServer(Product product) {
-    Registry registry = registry(product);
+    ApiServerStorage registry = registry(product);
     String prefix = "/registry/compacted/" + product + "/";
     long old = registry.create(prefix + "a", "1").getHeader().getRevision();
     registry.update(prefix + "a", "2", old);
@@ -236,9 +236,9 @@ final class KubeShapesTest {
 
     registry.compact(now);
     assertThatThrownBy(() -> registry.compact(now)).hasMessage("OUT_OF_RANGE: " + COMPACTED);
-    assertThatThrownBy(() -> registry.page(Registry.bytes(prefix), prefix, 1, old))
+    assertThatThrownBy(() -> registry.page(ApiServerStorage.bytes(prefix), prefix, 1, old))
         .hasMessage("OUT_OF_RANGE: " + COMPACTED);
-    assertThat(registry.page(Registry.bytes(prefix), prefix, 1, now).getCount()).isEqualTo(2);
+    assertThat(registry.page(ApiServerStorage.bytes(prefix), prefix, 1, now).getCount()).isEqualTo(2);
     Cacher cacher = registry.watch();
     cacher.follow(prefix, old);
     WatchResponse cancelled = cacher.next();
@@ -260,15 +260,15 @@ final class KubeShapesTest {
   @ParameterizedTest
   @EnumSource
   void streamedLists_areOfOneRevision(Product product) {
-    Registry registry = registry(product);
+    ApiServerStorage registry = registry(product);
     String prefix = "/registry/streamed/" + product + "/";
     for (int i = 0; i < 100; i++) {
       registry.create(prefix + "%03d".formatted(i), "value");
     }
     var request =
         RangeRequest.newBuilder()
-            .setKey(Registry.bytes(prefix))
-            .setRangeEnd(Registry.endOf(prefix))
+            .setKey(ApiServerStorage.bytes(prefix))
+            .setRangeEnd(ApiServerStorage.endOf(prefix))
             .build();
     var kv = KVGrpc.newBlockingStub(registry.channel()).withDeadlineAfter(2, TimeUnit.MINUTES);
     if (product == Product.ETCD) {

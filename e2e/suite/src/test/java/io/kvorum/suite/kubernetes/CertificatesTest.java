@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Certificates come, change and are wrong while a cluster lives.
 @ResourceLock(value = SharedKubernetes.NODES, mode = ResourceAccessMode.READ)
 @ExtendWith(SharedKubernetes.class)
-@Scenario
+@AnyKubernetes
 final class CertificatesTest {
 
   private static final Duration BOUND = TrialCluster.SETTLES;

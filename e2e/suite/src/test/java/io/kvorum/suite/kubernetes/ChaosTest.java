@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// hour.
 @Order(3) // It takes minutes: no run shall end with it alone.
 @Timeout(value = 2, unit = TimeUnit.HOURS)
-@Scenario
+@AnyKubernetes
 final class ChaosTest {
   private static final boolean SOAKS = Effort.wanted() == Effort.SOAK;
   private static final Duration BOUND = TrialCluster.SETTLES;

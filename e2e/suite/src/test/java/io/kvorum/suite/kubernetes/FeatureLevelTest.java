@@ -8,7 +8,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /// The owner holds the feature level in the spec, sees it in the status, and lets it rise.
 @ResourceLock(value = SharedKubernetes.NODES, mode = ResourceAccessMode.READ)
 @ExtendWith(SharedKubernetes.class)
-@Scenario
+@AnyKubernetes
 final class FeatureLevelTest {
 
   private static final String NAME = "held";

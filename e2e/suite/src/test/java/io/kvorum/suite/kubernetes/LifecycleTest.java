@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// The main job: a cluster is applied, used, scaled, hurt and healed while clients write through
 /// all its members; nothing acknowledged is lost and every answer is explained by one order.
 @Order(2) // It takes minutes: no run shall end with it alone.
-@Scenario
+@AnyKubernetes
 final class LifecycleTest {
 
   private static final String MANIFEST =

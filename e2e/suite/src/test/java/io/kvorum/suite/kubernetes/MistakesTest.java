@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Order(1) // It takes minutes: no run shall end with it alone.
 @ResourceLock(SharedKubernetes.NODES)
 @ExtendWith(SharedKubernetes.class)
-@Scenario
+@AnyKubernetes
 final class MistakesTest {
 
   private static final Duration BOUND = TrialCluster.SETTLES;

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /// What people do to their clusters and mean: nothing in it looks like trouble.
 @ResourceLock(value = SharedKubernetes.NODES, mode = ResourceAccessMode.READ)
 @ExtendWith(SharedKubernetes.class)
-@Scenario
+@AnyKubernetes
 final class PlannedWorkTest {
 
   private static final Duration BOUND = TrialCluster.SETTLES;

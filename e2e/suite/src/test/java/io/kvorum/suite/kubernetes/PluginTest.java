@@ -24,7 +24,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /// `kubectl kvorum`, as stock kubectl finds it on the PATH.
 @ResourceLock(value = SharedKubernetes.NODES, mode = ResourceAccessMode.READ)
 @ExtendWith(SharedKubernetes.class)
-@Scenario
+@AnyKubernetes
 final class PluginTest {
 
   private static final Duration BOUND = TrialCluster.SETTLES;

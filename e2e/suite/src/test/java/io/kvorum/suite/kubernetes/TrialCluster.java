@@ -184,8 +184,8 @@ final class TrialCluster implements AutoCloseable {
   }
 
   /// Begins to hold its status against what a client sees.
-  Witness witness() {
-    return new Witness(endpoints::get, rows);
+  AvailabilityProbe witness() {
+    return new AvailabilityProbe(endpoints::get, rows);
   }
 
   String leader() {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /// own members offer.
 @ResourceLock(value = SharedKubernetes.NODES, mode = ResourceAccessMode.READ)
 @ExtendWith(SharedKubernetes.class)
-@Scenario
+@AnyKubernetes
 final class UpstreamEtcdTest {
 
   private static final String MANIFEST =

@@ -2,7 +2,7 @@ package io.kvorum.suite.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.suite.conformance.KnownDifferences;
+import io.kvorum.suite.docs.KnownDifferences;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
@@ -35,13 +35,13 @@ final class EtcdctlTest {
 
   @TempDir private Path folder;
 
-  static Stream<Setting> settings() {
-    return Setting.chosen(Setting.PLAINEST, Setting.SAFEST);
+  static Stream<ClusterSetup> settings() {
+    return ClusterSetup.chosen(ClusterSetup.PLAINEST, ClusterSetup.SAFEST);
   }
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("settings")
-  void everyCommand_printsWhatItPrintsOfEtcd(Setting setting) throws Exception {
+  void everyCommand_printsWhatItPrintsOfEtcd(ClusterSetup setting) throws Exception {
     var differences = new ArrayList<String>();
     List<KnownDifferences.Row> rows = KnownDifferences.read().rows();
     var unused = new ArrayList<>(rows);
@@ -75,9 +75,9 @@ final class EtcdctlTest {
   }
 
   /// The plainest setting does all that etcdctl can.
-  private static List<String> lines(Setting setting) throws IOException {
+  private static List<String> lines(ClusterSetup setting) throws IOException {
     var lines = new ArrayList<>(lines("commands.txt"));
-    if (setting.direct().equals(Setting.PLAINEST)) {
+    if (setting.direct().equals(ClusterSetup.PLAINEST)) {
       lines.addAll(lines("variants.txt"));
     }
     return lines;
@@ -89,8 +89,8 @@ final class EtcdctlTest {
 
   /// Through a follower, if there is one: what it can't do itself it hands on.
   private static EtcdctlScript script(MemberCluster cluster, Path folder) {
-    List<String> ids = Rows.status(cluster);
-    int leader = ids.indexOf(Rows.leaders(cluster).getFirst());
+    List<String> ids = EndpointStatusRows.status(cluster);
+    int leader = ids.indexOf(EndpointStatusRows.leaders(cluster).getFirst());
     int asked = (leader + 1) % ids.size();
     return new EtcdctlScript(cluster.member(asked).endpoint(), cluster.endpoints(), cluster.flags())
         .name("DIR", folder.toString())

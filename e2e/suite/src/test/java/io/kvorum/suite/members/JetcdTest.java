@@ -73,13 +73,13 @@ final class JetcdTest {
   static Stream<Arguments> settings() {
     return Product.chosen()
         .flatMap(product ->
-            Setting.chosen(Setting.PROXIED, Setting.SAFEST)
+            ClusterSetup.chosen(ClusterSetup.PROXIED, ClusterSetup.SAFEST)
                 .map(setting -> Arguments.of(product, setting)));
   }
 
   @ParameterizedTest(name = "{0}: {1}")
   @MethodSource("settings")
-  void everyCall_isServed(Product product, Setting setting) throws Exception {
+  void everyCall_isServed(Product product, ClusterSetup setting) throws Exception {
     try (var cluster = setting.start(product, folder);
         Client client = asRoot(cluster, setting).build()) {
       keysAndValues(client.getKVClient());
@@ -95,10 +95,10 @@ final class JetcdTest {
   }
 
   /// A client who may do anything.
-  private static ClientBuilder asRoot(MemberCluster cluster, Setting setting) {
+  private static ClientBuilder asRoot(MemberCluster cluster, ClusterSetup setting) {
     return switch (setting.root()) {
       case ANYBODY -> asNobody(cluster);
-      case PASSWORD -> asUser(cluster, "root", Setting.PASSWORD);
+      case PASSWORD -> asUser(cluster, "root", ClusterSetup.PASSWORD);
       case CERTIFICATE -> connected(cluster, "root");
     };
   }
@@ -426,7 +426,7 @@ final class JetcdTest {
     done(lease.revoke(first));
   }
 
-  private static void maintenance(Client client, MemberCluster cluster, Setting setting)
+  private static void maintenance(Client client, MemberCluster cluster, ClusterSetup setting)
       throws Exception {
     Maintenance maintenance = client.getMaintenanceClient();
     assertThat(done(maintenance.listAlarms()).getAlarms()).isEmpty();
@@ -479,12 +479,12 @@ final class JetcdTest {
     assertThat(done(members.removeMember(id)).getMembers()).hasSize(cluster.members().size());
   }
 
-  private static void users(Client client, MemberCluster cluster, Setting setting)
+  private static void users(Client client, MemberCluster cluster, ClusterSetup setting)
       throws Exception {
     Auth auth = client.getAuthClient();
     ByteSequence root = bytes("root");
     if (!setting.authIsOn()) {
-      done(auth.userAdd(root, bytes(Setting.PASSWORD)));
+      done(auth.userAdd(root, bytes(ClusterSetup.PASSWORD)));
       done(auth.roleAdd(root));
       done(auth.userGrantRole(root, root));
     }
@@ -503,7 +503,7 @@ final class JetcdTest {
     assertThat(text(granted.getKey()) + " " + text(granted.getRangeEnd())).isEqualTo("u/ u0");
     done(auth.authEnable());
     try (Client asUser = asUser(cluster, "user", "new").build();
-        Client asRoot = asUser(cluster, "root", Setting.PASSWORD).build();
+        Client asRoot = asUser(cluster, "root", ClusterSetup.PASSWORD).build();
         Client asNobody = asNobody(cluster).build()) {
       KV kv = asUser.getKVClient();
       done(kv.put(bytes("u/k"), bytes("v")));
@@ -520,7 +520,7 @@ final class JetcdTest {
 
   /// Through a proxy a caller's certificate is the proxy's, which names nobody: to etcd that is an
   /// unknown user, to Kvorum none.
-  private static String[] refusalsOfNobody(Setting setting) {
+  private static String[] refusalsOfNobody(ClusterSetup setting) {
     String unknown = "etcdserver: permission denied";
     String nobody = "etcdserver: user name is empty";
     if (setting.tls() && setting.proxied()) {

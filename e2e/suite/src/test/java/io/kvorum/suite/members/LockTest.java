@@ -2,7 +2,7 @@ package io.kvorum.suite.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.suite.conformance.KnownDifferences;
+import io.kvorum.suite.docs.KnownDifferences;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Program;
 import java.nio.file.Files;
@@ -56,7 +56,7 @@ final class LockTest {
     Path home = Files.createDirectory(folder.resolve(product + "-" + members));
     try (var fresh = new MemberCluster(product, home, members).start();
         var conversation =
-            new LockConversation(fresh.members().stream().map(MemberProcess::endpoint).toList())) {
+            new LockScript(fresh.members().stream().map(MemberProcess::endpoint).toList())) {
       return conversation.told();
     }
   }

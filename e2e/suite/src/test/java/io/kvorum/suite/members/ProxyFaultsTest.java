@@ -47,14 +47,14 @@ final class ProxyFaultsTest {
         var client = new StoreClient(proxy.endpoint());
         // Never killed, so what it tells is the truth.
         var witness = new StoreClient(cluster.member(0).endpoint());
-        var truth = new WatchTape(witness.channel(), all().build()).awaitCreated()) {
-      var tapes = new ArrayList<WatchTape>();
+        var truth = new WatchRecording(witness.channel(), all().build()).awaitCreated()) {
+      var tapes = new ArrayList<WatchRecording>();
       long compacted = 0;
       long newest = write(witness, 0, random);
       for (int step = 1; step <= STEPS; step++) {
         newest = Math.max(newest, write(witness, step, random));
         if (step % 15 == 0) {
-          tapes.add(new WatchTape(client.channel(), wanted(compacted, newest, random)));
+          tapes.add(new WatchRecording(client.channel(), wanted(compacted, newest, random)));
         }
         if (step % 90 == 0) {
           // Whoever is further back would be told so, and rightly.
@@ -67,11 +67,11 @@ final class ProxyFaultsTest {
       long last = Math.max(newest, settled(witness));
       truth.awaitRevision(last);
       assertThat(tapes).hasSize(STEPS / 15);
-      for (WatchTape tape : tapes) {
+      for (WatchRecording tape : tapes) {
         tape.awaitRevision(last);
         assertThat(tape.lines()).as("%s", tape.request()).isEqualTo(expected(truth, tape));
       }
-      tapes.forEach(WatchTape::close);
+      tapes.forEach(WatchRecording::close);
     }
   }
 
@@ -108,7 +108,7 @@ final class ProxyFaultsTest {
     };
   }
 
-  private static List<String> expected(WatchTape truth, WatchTape tape) {
+  private static List<String> expected(WatchRecording truth, WatchRecording tape) {
     boolean withoutDeletions = tape.request().getFiltersList().contains(FilterType.NODELETE);
     return truth.lines().stream()
         .filter(line -> Long.parseLong(line.substring(0, line.indexOf(' '))) >= tape.first())

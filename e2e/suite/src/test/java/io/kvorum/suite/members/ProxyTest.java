@@ -95,11 +95,11 @@ final class ProxyTest {
     try (var client = new StoreClient(proxy.endpoint());
         var member = direct()) {
       long start = member.put("same/0", "0");
-      var tapes = new ArrayList<WatchTape>();
+      var tapes = new ArrayList<WatchRecording>();
       for (int i = 0; i < 30; i++) {
         // From now on, and from a revision that is past.
         tapes.add(
-            new WatchTape(client.channel(), prefix("same/").setStartRevision(i % 2 * start).build())
+            new WatchRecording(client.channel(), prefix("same/").setStartRevision(i % 2 * start).build())
                 .awaitCreated());
       }
       Await.until("one watch on the member", BOUND, () -> memberWatches() == 1);
@@ -108,23 +108,23 @@ final class ProxyTest {
       for (int i = 1; i <= 50; i++) {
         last = member.put("same/" + i % 7, "v" + i);
       }
-      for (WatchTape tape : tapes) {
+      for (WatchRecording tape : tapes) {
         tape.awaitRevision(last);
       }
-      for (WatchTape tape : tapes) {
+      for (WatchRecording tape : tapes) {
         assertThat(tape.lines())
             .as("%s", tape.request())
             .hasSize(tape.request().getStartRevision() == 0 ? 50 : 51)
             .endsWith(tapes.getFirst().lines().getLast())
             .isEqualTo(lines(tape, tapes.get(1)));
       }
-      tapes.forEach(WatchTape::close);
+      tapes.forEach(WatchRecording::close);
       Await.until("no watch on the member", BOUND, () -> memberWatches() == 0);
     }
   }
 
   /// What a watch must have been told, by one that began earlier.
-  private static List<String> lines(WatchTape tape, WatchTape earlier) {
+  private static List<String> lines(WatchRecording tape, WatchRecording earlier) {
     return earlier.lines().stream()
         .filter(line -> Long.parseLong(line.substring(0, line.indexOf(' '))) >= tape.first())
         .toList();
@@ -144,8 +144,8 @@ final class ProxyTest {
     try (var client = patient();
         var other = patient();
         var member = direct()) {
-      var slow = new WatchTape(client.channel(), prefix("slow/").build()).awaitCreated();
-      var quick = new WatchTape(other.channel(), prefix("slow/").build()).awaitCreated();
+      var slow = new WatchRecording(client.channel(), prefix("slow/").build()).awaitCreated();
+      var quick = new WatchRecording(other.channel(), prefix("slow/").build()).awaitCreated();
       slow.pause();
       String value = "x".repeat(64 << 10);
       long last = 0;
@@ -175,10 +175,10 @@ final class ProxyTest {
           KVGrpc.newBlockingStub(client.channel())
               .compact(CompactionRequest.newBuilder().setRevision(revision).build());
       try (var old =
-              new WatchTape(
+              new WatchRecording(
                   client.channel(), prefix("refused").setStartRevision(revision - 1).build());
           var empty =
-              new WatchTape(
+              new WatchRecording(
                   client.channel(),
                   WatchCreateRequest.newBuilder()
                       .setKey(bytes("b"))
@@ -275,7 +275,7 @@ final class ProxyTest {
       var _ = member.put("tenan", "below");
       var _ = member.put("tenant0", "behind");
       try (var tape =
-          new WatchTape(
+          new WatchRecording(
                   client.channel(),
                   WatchCreateRequest.newBuilder()
                       .setKey(ByteString.copyFrom(new byte[1]))
@@ -397,7 +397,7 @@ final class ProxyTest {
       lone.start();
       before.start("127.0.0.1:1," + lone.endpoints());
       try (var client = new StoreClient(before.endpoint());
-          var watch = new WatchTape(client.channel(), prefix("x").build(), true).awaitCreated()) {
+          var watch = new WatchRecording(client.channel(), prefix("x").build(), true).awaitCreated()) {
         for (int i = 0; i < 10; i++) {
           var _ = client.put("x", "y");
         }

@@ -1,6 +1,6 @@
 package io.kvorum.suite.v2;
 
-import io.kvorum.suite.v2.V2Client.Call;
+import io.kvorum.suite.v2.RecordingV2Client.Call;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.Product;
-import io.kvorum.suite.v2.V2Client.Call;
+import io.kvorum.suite.v2.RecordingV2Client.Call;
 import io.kvorum.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,22 +40,22 @@ final class V2Test {
 
   @AutoClose private static MemberCluster etcd;
   @AutoClose private static MemberCluster kvorum;
-  private static V2Client theirs;
-  private static V2Client ours;
+  private static RecordingV2Client theirs;
+  private static RecordingV2Client ours;
 
   @BeforeAll
   static void start() throws Exception {
     etcd = start(Product.ETCD);
     kvorum = start(Product.KVORUM);
-    theirs = new V2Client("http://" + etcd.endpoints());
-    ours = new V2Client("http://" + kvorum.endpoints());
+    theirs = new RecordingV2Client("http://" + etcd.endpoints());
+    ours = new RecordingV2Client("http://" + kvorum.endpoints());
     Call first = new Call("PUT", "/keys/first", Map.of("value", "1"));
-    long target = V2Client.index(theirs.answer(first));
-    while (V2Client.index(ours.answer(first)) < target) {
+    long target = RecordingV2Client.index(theirs.answer(first));
+    while (RecordingV2Client.index(ours.answer(first)) < target) {
       // Each write is one step of the index.
     }
     Call gone = new Call("DELETE", "/keys/first", Map.of());
-    assertThat(V2Client.index(ours.answer(gone))).isEqualTo(V2Client.index(theirs.answer(gone)));
+    assertThat(RecordingV2Client.index(ours.answer(gone))).isEqualTo(RecordingV2Client.index(theirs.answer(gone)));
   }
 
   private static MemberCluster start(Product product) throws IOException {
@@ -72,8 +72,8 @@ final class V2Test {
     var generator = new V2Generator(random);
     var told = new ArrayList<String>();
     var watches = new ArrayList<Watched>();
-    long index = V2Client.index(ours.answer(END));
-    assertThat(V2Client.index(theirs.answer(END))).isEqualTo(index);
+    long index = RecordingV2Client.index(ours.answer(END));
+    assertThat(RecordingV2Client.index(theirs.answer(END))).isEqualTo(index);
     for (int i = 0; i < CALLS; i++) {
       if (random.nextInt(6) == 0) {
         Call watch = generator.watch(index);
@@ -85,7 +85,7 @@ final class V2Test {
       told.add(call.toString());
       String answer = theirs.answer(call);
       assertThat(ours.answer(call)).as("behind%n%s", String.join("\n", told)).isEqualTo(answer);
-      index = Math.max(index, V2Client.index(answer));
+      index = Math.max(index, RecordingV2Client.index(answer));
     }
     for (Call last : List.of(END, CLEAR)) {
       assertThat(ours.answer(last)).isEqualTo(theirs.answer(last));
@@ -156,7 +156,7 @@ final class V2Test {
                 "wait", "true",
                 "stream", "true",
                 "recursive", "true",
-                "waitIndex", Long.toString(V2Client.index(first))));
+                "waitIndex", Long.toString(RecordingV2Client.index(first))));
     try (Stream<String> lines = ours.lines(stream)) {
       Iterator<String> told = lines.iterator();
       assertThat(told.next()).contains("\"value\":\"one\"");
@@ -174,7 +174,7 @@ final class V2Test {
     Call get = new Call("GET", "/keys/kept", Map.of("recursive", "true", "sorted", "true"));
     Path data = Files.createTempDirectory(folder, "member");
     try (var member = new MemberCluster(Product.KVORUM, data, 1).start("--enable-v2")) {
-      var client = new V2Client("http://" + member.endpoints());
+      var client = new RecordingV2Client("http://" + member.endpoints());
       client.answer(put);
       String before = client.answer(get);
       assertThat(before).contains("\"value\":\"v\"");

@@ -59,12 +59,12 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
   private static final Path UNIT = ProjectRoot.find().resolve("manifests/systemd/kvorum.service");
 
   private final Path folder;
-  private final Map<String, Machine> machines = new LinkedHashMap<>();
+  private final Map<String, WalkthroughHost> machines = new LinkedHashMap<>();
   private final Map<String, Program> begun = new LinkedHashMap<>();
   private final Map<String, String> variables = new LinkedHashMap<>();
 
   /// Who comes next.
-  private Client client = Client.ETCDCTL;
+  private CtlProgram client = CtlProgram.ETCDCTL;
 
   private Walkthrough(Path folder) {
     this.folder = folder;
@@ -88,7 +88,7 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
       machines.put(name, machine(name, args.subList(1, args.size())));
       return "";
     }
-    Machine machine = machine(args.getFirst());
+    WalkthroughHost machine = machine(args.getFirst());
     return switch (step.name()) {
       case "set" -> {
         String[] variable = args.get(1).split("=", 2);
@@ -136,25 +136,25 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
     };
   }
 
-  private Machine machine(String name, List<String> addresses) throws IOException {
+  private WalkthroughHost machine(String name, List<String> addresses) throws IOException {
     Path disk = Files.createDirectory(folder.resolve(name));
     if (addresses.getFirst().equals("same")) {
-      Machine same = machine(addresses.get(1));
-      return new Machine(name, same.aliases(), same, disk);
+      WalkthroughHost same = machine(addresses.get(1));
+      return new WalkthroughHost(name, same.aliases(), same, disk);
     }
-    return new Machine(name, addresses, null, disk);
+    return new WalkthroughHost(name, addresses, null, disk);
   }
 
-  private String awaited(Golden.Case step, Machine machine) throws IOException {
+  private String awaited(Golden.Case step, WalkthroughHost machine) throws IOException {
     return switch (step.name()) {
       case "finished" -> {
         Program program = started(step, machine);
         program.awaitExit(BOUND);
-        yield there(Shown.of(program.output()));
+        yield there(NormalizedOutput.of(program.output()));
       }
       case "until" -> {
         Program program = started(step, machine);
-        Machine other = machine(step.args().get(2));
+        WalkthroughHost other = machine(step.args().get(2));
         var shown = new String[1];
         program.awaitWhileAlive(
             "something is printed",
@@ -182,25 +182,25 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
     };
   }
 
-  private Program started(Golden.Case step, Machine machine) {
+  private Program started(Golden.Case step, WalkthroughHost machine) {
     return Optional.ofNullable(begun.get(machine.name()))
         .orElseThrow(() -> new IllegalStateException(step.position() + ": none begun"));
   }
 
-  private Machine machine(String name) {
-    Machine machine = machines.get(name);
+  private WalkthroughHost machine(String name) {
+    WalkthroughHost machine = machines.get(name);
     if (machine == null) {
       throw new IllegalArgumentException("there is no machine " + name);
     }
     return machine;
   }
 
-  private String here(Machine machine, String text) {
+  private String here(WalkthroughHost machine, String text) {
     String mapped = ID.matcher(text).replaceAll(found -> id(machine, found.group(1)));
     for (Map.Entry<String, String> variable : variables.entrySet()) {
       mapped = mapped.replace("{" + variable.getKey() + "}", variable.getValue());
     }
-    for (Machine other : machines.values()) {
+    for (WalkthroughHost other : machines.values()) {
       for (String alias : other.aliases()) {
         mapped =
             alias.equals("127.0.0.1")
@@ -218,14 +218,14 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
     for (Map.Entry<String, String> variable : variables.entrySet()) {
       mapped = mapped.replace(variable.getValue(), "{" + variable.getKey() + "}");
     }
-    for (Machine machine : machines.values()) {
+    for (WalkthroughHost machine : machines.values()) {
       mapped = machine.there(mapped);
     }
     return mapped;
   }
 
-  private static String id(Machine machine, String member) {
-    String list = machine.run("ETCDCTL_API=3 etcdctl member list", Client.ETCDCTL, BOUND).output();
+  private static String id(WalkthroughHost machine, String member) {
+    String list = machine.run("ETCDCTL_API=3 etcdctl member list", CtlProgram.ETCDCTL, BOUND).output();
     Matcher line =
         Pattern.compile("(?m)^([0-9a-f]+), .*\\b" + Pattern.quote(member) + "\\b").matcher(list);
     if (!line.find()) {
@@ -234,7 +234,7 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
     return line.group(1);
   }
 
-  private String asked(Machine machine, String command) {
+  private String asked(WalkthroughHost machine, String command) {
     client = client.other();
     String shown = shown(machine.run(command, client, BOUND));
     if (READING.matcher(command).find() && !WRITING.matcher(command).find()) {
@@ -248,18 +248,18 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
   /// Output, then errors without the clients' logs, then the exit code unless it is 0.
   private String shown(Program.Result result) {
     var parts = new ArrayList<String>();
-    parts.add(Shown.of(there(result.output())));
+    parts.add(NormalizedOutput.of(there(result.output())));
     parts.add(
         there(result.errors())
             .lines()
             .filter(line -> !line.matches("\\{.*|endpoint .*|"))
-            .map(line -> Shown.of(line.replaceAll("^Error:  ", "Error: ")))
+            .map(line -> NormalizedOutput.of(line.replaceAll("^Error:  ", "Error: ")))
             .collect(Collectors.joining("\n")));
     parts.add(result.exitCode() == 0 ? "" : "exit " + result.exitCode());
     return parts.stream().filter(part -> !part.isEmpty()).collect(Collectors.joining("\n"));
   }
 
-  private Program.Result retried(Machine machine, String command) {
+  private Program.Result retried(WalkthroughHost machine, String command) {
     var last = new Program.Result[1];
     Await.until(
         command,
@@ -272,7 +272,7 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
   }
 
   /// The error that a member ended with, if it did.
-  private String lastWords(Machine machine) throws IOException {
+  private String lastWords(WalkthroughHost machine) throws IOException {
     String words = "";
     for (String line : machine.member().errors().lines().toList()) {
       if (line.startsWith("{")) {
@@ -280,12 +280,12 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
         words = logged.path("level").asText().equals("error") ? logged.path("msg").asText() : words;
       }
     }
-    return Shown.of(there(words));
+    return NormalizedOutput.of(there(words));
   }
 
   /// The command that the service's unit runs, with the variables that it sets and those of the
   /// file, read as systemd reads it.
-  private static String unit(Machine machine, String environmentFile) throws IOException {
+  private static String unit(WalkthroughHost machine, String environmentFile) throws IOException {
     var command = new StringBuilder("env");
     for (String line : Files.readAllLines(UNIT)) {
       if (line.startsWith("Environment=")) {
@@ -303,6 +303,6 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
 
   @Override
   public void close() {
-    machines.values().forEach(Machine::close);
+    machines.values().forEach(WalkthroughHost::close);
   }
 }

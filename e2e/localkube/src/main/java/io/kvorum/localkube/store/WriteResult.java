@@ -1,0 +1,11 @@
+package io.kvorum.localkube.store;
+
+/// How a write ended.
+public sealed interface WriteResult {
+
+  /// It is done, and on disk.
+  record Done(StoredObject stored) implements WriteResult {}
+
+  /// Somebody else was first: the object exists already, is gone, or has another version.
+  record Stale() implements WriteResult {}
+}

@@ -1,0 +1,45 @@
+package io.kvorum.suite.history;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/// Decides whether watchers were sent every change once, in order, whole revisions at a time, and
+/// told of no progress ahead of the changes, also where they went on at another member.
+final class WatchHistoryChecker {
+
+  private final ChangeLog chronicle;
+  private final List<String> violations = new ArrayList<>();
+
+  private WatchHistoryChecker(ChangeLog chronicle) {
+    this.chronicle = chronicle;
+  }
+
+  static List<String> violations(List<WatchHistory> watches, ChangeLog chronicle) {
+    var judge = new WatchHistoryChecker(chronicle);
+    watches.forEach(judge::explain);
+    return judge.violations;
+  }
+
+  private void explain(WatchHistory watching) {
+    long seen = watching.startRevision() - 1;
+    for (WatchHistory.Delivery delivery : watching.deliveries()) {
+      List<KeyChange> expected = chronicle.between(watching.span(), seen, reached(delivery));
+      if (!expected.equals(delivery.changes())) {
+        violations.add(
+            "%s had all up to revision %d, was then sent %s and told of revision %d, but the record says %s"
+                .formatted(
+                    watching.watcher(), seen, delivery.changes(), delivery.revision(), expected));
+        return;
+      }
+      seen = Math.max(seen, reached(delivery));
+    }
+  }
+
+  /// Up to where the watcher has everything behind a delivery. Changes come as they are applied:
+  /// the response's own revision may be ahead of them, where progress is told it may not.
+  private static long reached(WatchHistory.Delivery delivery) {
+    return delivery.changes().isEmpty()
+        ? delivery.revision()
+        : delivery.changes().getLast().revision();
+  }
+}
