@@ -29,6 +29,7 @@
     <module>e2e/bench</module>
     <module>packaging/deb</module>
     <module>packaging/images</module>
+    <module>packaging/launcher</module>
   </modules>
 
   <properties>

@@ -170,6 +170,7 @@ run_tests() {
   local real='' effort=gate names=() classes=() arguments=() modules=() name start status=0
   while [ $# -gt 0 ]; do
     case $1 in
+      -h | --help) test_usage; return ;;
       --long) effort=long ;;
       --soak) effort=soak ;;
       --kubernetes) real=yes ;;
@@ -196,6 +197,7 @@ run_tests() {
   else
     find_classes '*Test'
   fi
+  find_jdk
   install_tools
   build checked
   start=$root/target/test.start

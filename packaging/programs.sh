@@ -1,57 +1,71 @@
-# How Kvorum's programs run. Sourced by the project's launcher, by the installed one, and when images are made: a member has the
-# same JVM flags wherever it runs, as a service, in a container, in a Pod of localkube, or in a test.
+# The main class and the JVM flags of every program. The launcher, the Debian package (and so the systemd unit), the image
+# build and the kubectl plugin all source this file, so a program has the same flags wherever it runs.
+
+declare -A main_class=([node]=io.kvorum.node.server.Main [ctl]=io.kvorum.node.ctl.Main [sim]=io.kvorum.node.sim.Main
+  [operator]=io.kvorum.operator.Main [kubectl]=io.kvorum.operator.kubectl.Main [localkube]=io.kvorum.localkube.Main
+  [bench]=io.kvorum.bench.Main [images]=io.kvorum.images.Main)
 
 node_flags=(
-  # The collector with the smallest memory at the speed wanted on few cores.
+  # On few cores, this collector is fast enough and needs the least memory.
   -XX:+UseSerialGC -Xss512k
   -XX:Tier4InvocationThreshold=20000 -XX:Tier4MinInvocationThreshold=2400 -XX:Tier4CompileThreshold=60000
   -XX:Tier4BackEdgeThreshold=160000 -XX:MaxInlineLevel=9 -XX:FreqInlineSize=120 -XX:InlineSmallCode=1000
-  # What the cache knows gets the quick compiler's code after 256 calls, which most code of a start never has, and goes on
-  # towards the slow compiler after sixteen thousand.
+  # C1 compiles a method that the start-up cache knows after 256 calls, which most start-up code never reaches. The method
+  # moves on towards C2 after 16,000 calls.
   -XX:+UnlockDiagnosticVMOptions -XX:Tier0InvokeNotifyFreqLog=8 -XX:Tier2InvokeNotifyFreqLog=14 -XX:Tier2ProfileDelayFactor=50
-  # The cache is mapped where it was made for: nothing in it is rewritten, and members share its pages.
+  # Map the cache at its original address: nothing is relocated, and members share its pages.
   -XX:ArchiveRelocationMode=0
-  # Netty's events for the flight recorder load the recorder.
+  # Netty's JFR events would load the flight recorder.
   -Dio.netty.leakDetection.level=disabled -Dio.netty.jfr.enabled=false
-  # The native code of TLS stands in lib/, and is not unpacked at each start.
+  # Load the native TLS library from lib/ instead of unpacking it at each start.
   -Dcom.amazon.corretto.crypto.provider.useExternalLib=true
-  # Key stores are in memory alone: who could read one needs not guess its password.
+  # Key stores exist only in memory, so a slow key derivation protects nothing.
   -Dkeystore.pkcs12.keyPbeIterationCount=1)
-# Unless the heap is the user's affair: a small one, and a quarter of the machine or container at most. Requests, and what is kept
-# for followers and watchers, are gone before they leave its young part, so the old part hardly grows. Where it does, the member
-# has it collected after so many MB; this collector alone would wait until the heap is as large as it may get.
-# Compressed pointers are named because a percentage turns them off on a very large machine, and the cache is made with them.
+# Unless the user configures the heap, it starts small and may grow to a quarter of the machine's or container's memory.
+# Requests and the buffers for followers and watchers die young, so the old generation hardly grows. If it grows by heap-growth
+# MB, the member triggers a collection; the collector itself would wait until the heap is at its maximum.
+# The cache needs compressed pointers, which a percentage would turn off on a very large machine.
 [[ ${KVORUM_JAVA_OPTS:-} =~ -Xm|HeapSize|NewSize|RAMPercentage|GC ]] \
   || node_flags+=(-Xms64m -XX:NewSize=40m -XX:MaxNewSize=40m -XX:SurvivorRatio=6 -XX:TargetSurvivorRatio=90
     -XX:MinRAMPercentage=25 -XX:+UseCompressedOops -Dkvorum.heap-growth=64 -XX:MaxHeapFreeRatio=50 -XX:-ShrinkHeapInSteps)
-# The C library keeps what RocksDB has freed until it is asked to give it back.
+# glibc keeps the memory that RocksDB has freed until it is trimmed.
 [[ $OSTYPE != linux-gnu* ]] || node_flags+=(-XX:TrimNativeHeapInterval=10000)
 ctl_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Dio.netty.jfr.enabled=false
   -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
-# Both do little and shall not take the processor from members: they compile late and collect seldom.
-# The operator's heap begins small and may grow to half of the container's limit.
+# The operator and localkube must leave the CPU to the members, so they compile late and collect rarely.
+# The operator's heap starts small and may grow to half of the container's limit.
 operator_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Xmn32m -Xms96m
   -XX:MaxRAMPercentage=50 -XX:+UseCompressedOops)
 localkube_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Xmn32m -Xmx512m
   -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote)
 kubectl_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Xmn32m -XX:-UsePerfData
   -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 -XX:-BytecodeVerificationRemote)
+sim_flags=(-XX:+UseSerialGC)
+bench_flags=(-XX:+UseSerialGC)
+images_flags=(-XX:+UseSerialGC)
+launcher_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1)
+# A build ends before C2 pays off. The last line silences warnings and colour codes from Maven's own libraries.
+maven_flags=(-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=200m -XX:+UseParallelGC -Xmn400m -XX:MetaspaceSize=400m
+  -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote
+  --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED -Djansi.noreset=true)
 
-# Sets arguments to those of the JVM for the program $2 of the folder $1: its main class, JVM flags.
+# java_arguments FOLDER PROGRAM [JVM FLAG...]: sets `arguments` to the JVM's arguments for a program.
 #
-# The folder holds lib/ with jars and native code, NAME.classpath with the jars of a program in their order, and NAME.aot, its
-# start-up cache, which a JVM that it does not fit ignores.
+# The folder holds lib/ with jars and native libraries, PROGRAM.classpath, and the start-up cache PROGRAM.aot. A JVM ignores a
+# cache that does not match it.
 java_arguments() {
-  local folder=$1 name=$2 main=$3 classpath cache=()
+  local folder=$1 name=$2 classpath cache=()
+  local -n program_flags=$2_flags
   classpath=$(<"$folder/$name.classpath")
   [ ! -e "$folder/$name.aot" ] || cache=(-XX:AOTCache="$folder/$name.aot" -Xlog:aot=off -Xlog:cds=off)
   # shellcheck disable=SC2206
   arguments=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
     -XX:+UseCompactObjectHeaders -Djava.library.path="$folder/lib" -Dkvorum.root="$root"
-    "${@:4}" "${cache[@]}" ${KVORUM_JAVA_OPTS:-} -cp "$folder/${classpath//:/:$folder/}" "$main")
+    "${program_flags[@]}" "${@:3}" "${cache[@]}" ${KVORUM_JAVA_OPTS:-}
+    -cp "$folder/${classpath//:/:$folder/}" "${main_class[$name]}")
 }
 
-# Becomes the Java program $2 of the folder $1: its main class, JVM flags ended by --, its arguments.
+# run FOLDER PROGRAM [JVM FLAG...] -- [ARGUMENT...]: execs a program.
 run() {
   local folder=$1 words=() arguments java=$JAVA_HOME
   while [ "$1" != -- ]; do
@@ -60,11 +74,11 @@ run() {
   done
   shift
   java_arguments "${words[@]}"
-  # The folder of an image has a runtime of its own.
+  # An image's folder has its own Java runtime.
   [ ! -d "$folder/java" ] || java=$folder/java
-  # Under the locale of services, C, Java garbles what is not ASCII in arguments and in names of folders.
+  # In the C locale, which services get, Java garbles non-ASCII arguments and file names.
   [[ ${LC_ALL:-${LC_CTYPE:-${LANG:-}}} =~ [Uu][Tt][Ff]-?8 ]] || export LC_ALL=C.UTF-8
-  # RocksDB would start a shell to find out which C library this is; what stands in lib/ is made for the usual one.
+  # RocksDB would start a shell to detect the C library. The native code in lib/ is built for glibc.
   ! compgen -G "$folder/lib/librocksdbjni-linux*.so" >/dev/null || export ROCKSDB_MUSL_LIBC=false
   exec "$java/bin/java" "${arguments[@]}" "$@"
 }

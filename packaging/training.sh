@@ -1,17 +1,17 @@
-# Makes the start-up caches of a folder of programs. Sourced by the launcher, and when images are made.
+# Creates the start-up caches (the JVM's AOT caches) for a folder of programs. Sourced by the launcher and the image build.
 #
-# A cache holds what the JVM learned from one process: its classes, loaded and linked, and how hot code behaved, by which later
-# processes compile it soon. What that process never did starts slowly everywhere. So it does what members do: it founds a
-# cluster, speaks TLS with its peer and with clients, follows and leads, takes a member in, and serves every kind of request.
+# A cache holds the loaded classes and the method profiles of one training run. Code that the run never executed starts slowly
+# everywhere. So the run does what members do: it bootstraps a cluster, uses TLS with its peer and its clients, follows and
+# leads, adds a member, and serves every kind of request.
 
-# For the member that learns. In a rehearsal the quick compiler takes whatever runs a few times, and the slow one nothing: later
-# members then skip the slow tier that counts. In an exercise the slow one has the JVM's own thresholds, to be through in time.
+# Extra flags for the training run only. In `rehearse`, C1 compiles whatever runs a few times and C2 compiles nothing, so later
+# members skip the slow profiling tier. In `exercise`, C2 has the JVM's default thresholds, so that it finishes in time.
 rehearse_flags=(-XX:Tier0InvokeNotifyFreqLog=5 -XX:Tier3InvocationThreshold=30 -XX:Tier3LoadFeedback=1000
   -XX:TieredCompileTaskTimeout=10000 -XX:Tier4{Invocation,MinInvocation,Compile,BackEdge}Threshold=1000000000)
 exercise_flags=(-XX:Tier4InvocationThreshold=5000 -XX:Tier4MinInvocationThreshold=600 -XX:Tier4CompileThreshold=15000
   -XX:Tier4BackEdgeThreshold=40000)
 
-# Waits at most $1 seconds for a command to succeed, asking ten times a second.
+# Waits at most $1 seconds for a command to succeed, trying ten times a second.
 await() {
   local end=$((SECONDS + $1))
   shift
@@ -21,9 +21,9 @@ await() {
   done
 }
 
-# Makes NAME.aot for the programs in the folder $1. The work is $2: `rehearse`, some seconds, or `exercise`, a minute, in which
-# compilers learn, too. The load programs are those of the same folder, or else of the last build.
-# Programs run without caches, so a failure is only told; what a JVM that fails leaves behind goes with the folder.
+# Creates node.aot and ctl.aot in the folder $1. The workload $2 is `rehearse` (some seconds) or `exercise` (a minute, which also
+# trains the compilers). The load generator comes from the same folder, or else from the current build.
+# Programs also run without a cache, so a failure is only reported.
 train() {
   local programs=$1 work=$2 tools=$1 folder net pids=() name works=
   local -n learning_flags=${work}_flags
@@ -33,15 +33,15 @@ train() {
   trap 'kill -KILL "${pids[@]}" 2>/dev/null || :; rm -rf "$folder"' EXIT
   trap 'exit 130' INT
   net=127.$((RANDOM % 200 + 20)).$((RANDOM % 250 + 1))
-  printf 'kvorum: preparing fast starts: a cluster at work\n' >&2
+  printf 'kvorum: creating the start-up caches of node and ctl\n' >&2
   trainee 1 "${learning_flags[@]}" -XX:AOTCacheOutput="$folder/node.aot" -Dkvorum.jvm-ends=true
   trainee 2 -XX:TieredStopAtLevel=1
-  # On a busy machine a request may fail. It has taught the same.
+  # On a busy machine a request may fail. It still trains the same code.
   (await 600 trainee_serves 1 && await 600 trainee_serves 2 && { "$work" || :; }) </dev/null >"$folder/log" 2>&1 &
   pids+=($!)
   timeout 900 sleep infinity </dev/null >/dev/null 2>&1 9>&- &
   pids+=($!)
-  # For the work, for a member that ended, or until it takes too long.
+  # Wait for the workload to end, a member to exit, or the timeout.
   wait -n "${pids[@]}" && works=yes
   kill -TERM "${pids[@]}" 2>/dev/null || :
   wait "${pids[@]}" || :
@@ -49,28 +49,20 @@ train() {
     if [ -n "$works" ] && [ -s "$folder/$name.aot" ]; then
       mv "$folder/$name.aot" "$programs/$name.aot"
     else
-      printf 'kvorum: no fast start for %s: %s\n' "$name" "$(tail -qn 1 "$folder"/log* | tail -n 1)" >&2
+      printf 'kvorum: cannot create the start-up cache of %s: %s\n' "$name" "$(tail -qn 1 "$folder"/log* | tail -n 1)" >&2
     fi
   done
   rm -rf "$folder"
   trap - EXIT INT
 }
 
-# Makes the jars in the folder $1 cheap to load classes from. Operator and localkube read their version from their first jar.
-lighten() {
-  local jars others=
-  [ ! -e "$1/operator.classpath" ] || others=$(cut -d: -f2- "$1"/{operator,localkube}.classpath | tr '\n' :)
-  IFS=: read -ra jars <<<"$others$(<"$1/node.classpath"):$(<"$1/ctl.classpath")"
-  (cd "$1" && "$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 "$root/packaging/Lighten.java" "${jars[@]}")
-}
-
-# Starts member $1 of the two, with these JVM flags more.
+# Starts member $1 (1 or 2) with the remaining arguments as extra JVM flags.
 trainee() {
   local number=$1
   shift
   (
     cd "$folder"
-    run "$programs" node io.kvorum.node.server.Main "${node_flags[@]}" "$@" -- \
+    run "$programs" node "$@" -- \
       --name "train$number" --data-dir "$folder/data$number" --auto-tls --peer-auto-tls --enable-v2 \
       --initial-cluster "train1=https://$net.1:2380,train2=https://$net.2:2380" \
       --listen-peer-urls "https://$net.$number:2380" --initial-advertise-peer-urls "https://$net.$number:2380" \
@@ -83,7 +75,7 @@ trainee_serves() {
   (exec 3<>"/dev/tcp/$net.$1/2379") 2>/dev/null
 }
 
-# A moment of everything: the classes.
+# Sends every kind of request briefly, to load the classes.
 rehearse() {
   local page
   teach_client &
@@ -109,7 +101,7 @@ rehearse() {
   wait
 }
 
-# Load on leader and follower until compilers know what is hot, after `rehearse`.
+# Runs `rehearse`, then load on the leader and the follower until the compilers have profiled the hot code.
 exercise() {
   local leader
   rehearse
@@ -122,15 +114,15 @@ exercise() {
   done
 }
 
-# Makes the cache of the command-line client.
+# Creates the cache of the command-line client.
 teach_client() {
   cd "$folder"
-  run "$programs" ctl io.kvorum.node.ctl.Main "${ctl_flags[@]}" -XX:AOTCacheOutput="$folder/ctl.aot" -- \
+  run "$programs" ctl -XX:AOTCacheOutput="$folder/ctl.aot" -- \
     --endpoints "https://$net.1:2379" --insecure-transport=false --insecure-skip-tls-verify \
     --dial-timeout 60s --command-timeout 60s put key value
 }
 
-# Prints what member $1 answers over HTTP at the path $2; with a body $3 it is a POST.
+# Prints member $1's HTTP response for the path $2. With a body $3 the request is a POST.
 ask() {
   local body=${3:-} method=${3:+POST}
   {
@@ -139,31 +131,31 @@ ask() {
   } 3<>"/dev/tcp/$net.$1/2379"
 }
 
-# Has member $1 lead, unless it does.
+# Moves the leadership to member $1.
 lead() {
   [[ $(ask "$1" v3/maintenance/status '{}') =~ \"member_id\":(\"[0-9]+\") ]] \
     && ask $((3 - $1)) v3/maintenance/transfer-leadership "{\"targetID\":${BASH_REMATCH[1]}}"
 }
 
-# One load program on member $1.
+# Runs one load generator against member $1.
 load() {
   local member=$1 kind=$2
   shift 2
-  (run "$tools" bench io.kvorum.bench.Main -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -- "$kind" \
+  (run "$tools" bench -XX:TieredStopAtLevel=1 -- "$kind" \
     --key-space-size 10000 --val-size 256 --endpoints "https://$net.$member:2379" --insecure-skip-tls-verify "$@")
 }
 
-# Makes the caches of operator, localkube and kubectl plugin in the folder $1, after `train`: they learn from an `up` with its sample.
-# A program that the folder lacks is taken from the last build, and learns nothing.
+# Creates the caches of the operator, localkube and the kubectl plugin in the folder $1, by running `up`. Call it after `train`.
+# A program that the folder lacks comes from the current build and gets no cache.
 train_kubernetes() {
   local programs=$1 folder pid= name
   folder=$(mktemp -d)
   trap 'kill -KILL $pid 2>/dev/null || :; rm -rf "$folder"' EXIT
   trap 'exit 130' INT
-  printf 'kvorum: preparing fast starts: the operator at work\n' >&2
-  # A project of its own, by whose launcher localkube starts its Pods.
+  printf 'kvorum: creating the start-up caches of the Kubernetes programs\n' >&2
+  # A temporary project root, with a launcher that localkube uses to start its Pods.
   ln -s "$root/manifests" "$folder"
-  printf '%s\n' "#!$BASH" "root=${folder@Q}" "$(declare -p programs dist JAVA_HOME {node,operator,localkube,kubectl}_flags)" \
+  printf '%s\n' "#!$BASH" "root=${folder@Q}" "$(declare -p programs dist JAVA_HOME main_class {node,operator,localkube,kubectl}_flags)" \
     "$(declare -f java_arguments run learner)" 'learner "$@"' >"$folder/kvorum"
   chmod +x "$folder/kvorum"
   setpriv --pdeathsig KILL "$folder/kvorum" localkube up --port 0 --wait 900 --state-dir "$folder/state" \
@@ -179,7 +171,7 @@ train_kubernetes() {
     {
       grep -qsx yes "$folder/state/server/ready" && (cd "$folder" && ./kvorum $name --create) >>"$folder/log" 2>&1 \
         && mv "$folder/$name.aot" "$programs" \
-        || printf 'kvorum: no fast start for %s: %s\n' $name \
+        || printf 'kvorum: cannot create the start-up cache of %s: %s\n' $name \
           "$(grep -Ev '^$|AOTConfiguration recorded|Stopping all' "$folder/log" | tail -n 1)" >&2
     } &
   done
@@ -192,14 +184,12 @@ formed_or_ended() {
   [ -s "$folder/state/server/ready" ] || ! kill -0 $pid 2>/dev/null
 }
 
-# Becomes the program $1, which notes what it learns; with --create it makes its cache of the notes. That is a step of its own,
-# because a Pod that is told to end has half a minute.
+# Execs the program $1 and records a training run. With --create it builds the cache from that recording. This is a separate
+# step, because a terminating Pod has only 30 seconds.
 learner() {
-  local -n its_flags=$1_flags
-  local from=$programs main=io.kvorum.$1.Main mode=(-XX:AOTMode=record -XX:AOTConfiguration="$root/$1.notes")
+  local from=$programs mode=(-XX:AOTMode=record -XX:AOTConfiguration="$root/$1.notes")
   [ "$2" != --create ] || mode=(-XX:AOTMode=create "${mode[1]}" -XX:AOTCache="$root/$1.aot")
-  [ "$1" != node ] || main=io.kvorum.node.server.Main mode=()
-  [ "$1" != kubectl ] || main=io.kvorum.operator.kubectl.Main
+  [ "$1" != node ] || mode=()
   [ -e "$from/$1.classpath" ] || from=$dist/current mode=()
-  run "$from" "$1" "$main" "${its_flags[@]}" "${mode[@]}" -- "${@:2}"
+  run "$from" "$1" "${mode[@]}" -- "${@:2}"
 }

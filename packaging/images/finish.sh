@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Finishes the programs of an image: makes their start-up caches, and writes NAME.args with the JVM's arguments for each.
+# Finishes the programs of an image: creates their start-up caches, and writes NAME.args with the JVM's arguments for each.
 # `./kvorum images` calls it: finish.sh FOLDER_OF_THE_IMAGE FOLDER_IN_THE_IMAGE none|short|long NAME...
 set -euo pipefail
 
 root=$(readlink -f "${BASH_SOURCE[0]}") root=${root%/*/*/*}
 dist=$root/target/dist
 home=$2 image=$1$2 training=$3 names=("${@:4}")
-# What is meant for the programs on this machine stays out of the image.
+# The user's local JVM options must not end up in the image.
 unset KVORUM_JAVA_OPTS
 # shellcheck source=packaging/programs.sh
 . "$root/packaging/programs.sh"
@@ -23,12 +23,9 @@ esac
 root=$home
 for name in "${names[@]}"; do
   [ "$training" = none ] || [ -e "$image/$name.aot" ]
-  case $name in
-    node) flags=(io.kvorum.node.server.Main "${node_flags[@]}") ;;
-    ctl) flags=(io.kvorum.node.ctl.Main "${ctl_flags[@]}" -Dkvorum.started-by-file=true) ;;
-    operator) flags=(io.kvorum.operator.Main "${operator_flags[@]}") ;;
-  esac
-  # A cache also holds a little machine code, made for the processor that built it. An image runs on others.
+  flags=()
+  [ "$name" != ctl ] || flags=(-Dkvorum.started-by-file=true)
+  # A cache also holds some machine code for the CPU that built it, but an image runs on other CPUs.
   java_arguments "$image" "$name" "${flags[@]}" -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching
   printf '%s\n' "${arguments[@]//"$image"/$home}" >"$image/$name.args"
   rm "$image/$name.classpath"
