@@ -1,6 +1,6 @@
 # `./kvorum test`: sourced by the launcher, whose functions it uses.
 
-# What the tests run beside the project's own programs: command:Debian package.
+# The external programs that tests need, as command:Debian package.
 tools=(etcd:etcd-server etcdctl:etcd-client kubectl:kubernetes-client curl:curl openssl:openssl dnsmasq:dnsmasq-base
   ps:procps setpriv:util-linux script:bsdutils runc:runc prometheus:prometheus promtool:prometheus git:git)
 
@@ -8,20 +8,20 @@ test_usage() {
   cat <<'TEXT'
 Usage: ./kvorum test [--long | --soak] [--kubernetes [FLAGS]] [CLASS ...] [-- MAVEN ARGUMENTS]
 
-Runs every check and every test, or the test classes named, as `./kvorum test LogCrashTest`. As root on Debian it first
-installs the programs that tests use, such as a real etcd. Elsewhere tests that miss one are left out and counted at the end;
-with CI=true they fail.
+Runs all checks and tests, or only the named classes, for example `./kvorum test LogCrashTest`. Some tests need other
+programs, such as etcd. As root on Debian, this command installs them first. Otherwise it skips those tests and counts them
+at the end; with CI=true they fail instead.
 
-  --long   more seeds, time and data for the same tests
-  --soak   as --long, and random seeds that no run has had before; a failure names its seed
+  --long   run the same tests with more seeds, time and data
+  --soak   like --long, with new random seeds; a failure prints its seed
 
-With --kubernetes it runs the operator's scenarios on the Kubernetes of your kubeconfig, not on the embedded one. It installs the
-operator, starts privileged Pods and drains nodes: use a cluster that you can throw away. It needs three nodes for Pods and a default
-StorageClass. The nodes must have or pull the images of `./kvorum images`, busybox:1.37 and quay.io/coreos/etcd:v3.4.23.
+--kubernetes runs the operator's scenarios on the cluster in your kubeconfig instead of the local Kubernetes. It installs the
+operator, starts privileged Pods and drains nodes, so use a disposable cluster. The cluster needs three schedulable nodes, a
+default StorageClass, and access to the images of `./kvorum images`, busybox:1.37 and quay.io/coreos/etcd:v3.4.23.
 
-  --images PREFIX       where the images were pushed, as registry.example.org/kvorum (default: ghcr.io/kvorum, or preloaded as that)
-  --power-off COMMAND   stops the node whose name is appended, as 'docker kill' for kind; without it no node is lost
-  --power-on COMMAND    starts that node again, as 'docker start'
+  --images PREFIX       where the images are, such as registry.example.org/kvorum (default: ghcr.io/kvorum, which may be preloaded)
+  --power-off COMMAND   command that stops a node, given its name ('docker kill' for kind); without it, node loss is not tested
+  --power-on COMMAND    command that starts the node again ('docker start' for kind)
 TEXT
 }
 
@@ -30,7 +30,7 @@ missing_packages() {
   local tool
   packages=()
   for tool in "${tools[@]}"; do
-    # Where Debian puts name servers is not on everybody's PATH.
+    # Debian installs dnsmasq in /usr/sbin, which is not on every PATH.
     PATH=$PATH:/usr/sbin command -v "${tool%%:*}" >/dev/null || packages+=("${tool##*:}")
   done
 }
@@ -38,10 +38,10 @@ missing_packages() {
 install_tools() {
   missing_packages
   [ ${#packages[@]} -gt 0 ] && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null || return 0
-  printf 'kvorum: installing what the tests use: %s\n' "${packages[*]}" >&2
+  printf 'kvorum: installing programs that the tests need: %s\n' "${packages[*]}" >&2
   local log=$root/target/install.log policy=/usr/sbin/policy-rc.d
   mkdir -p "$root/target"
-  # Packages of servers start them unless this program, which containers have, forbids it.
+  # Server packages start their service unless this script forbids it. Containers already have it.
   if [ -e $policy ]; then
     policy=
   else
@@ -51,12 +51,12 @@ install_tools() {
   (
     export DEBIAN_FRONTEND=noninteractive
     apt-get update -q && apt-get install -q -y --no-install-recommends "${packages[@]}"
-  ) >"$log" 2>&1 </dev/null || printf 'kvorum: not all could be installed: %s\n' "$(tail -n 1 "$log")" >&2
+  ) >"$log" 2>&1 </dev/null || printf 'kvorum: some packages could not be installed: %s\n' "$(tail -n 1 "$log")" >&2
   [ -z "$policy" ] || rm -f "$policy"
 }
 
-# Reads Maven's output: a line for each class that ended, and each failure as soon as it is known. Fails when a JVM of tests died.
-tell_tests() {
+# Filters Maven's output: one line for each finished class, and each failure at once. Fails if a test JVM crashed.
+filter_test_log() {
   local classes=$1 done=0 line name counts took began=$SECONDS told=0 broken=
   while IFS= read -r line; do
     case $line in
@@ -74,7 +74,7 @@ tell_tests() {
         ;;
       '['[A-Z]*']'*)
         told=0
-        # What keeps tests from running at all.
+        # Errors that prevent tests from running.
         case $line in
           '[ERROR] Failed to execute goal '*'There are test failures'* | '[ERROR] Failed to execute goal '*'there are test failures'*) ;;
           '[ERROR] Failed to execute goal '* | '[ERROR] '*'The forked VM terminated'*)
@@ -84,7 +84,7 @@ tell_tests() {
         esac
         ;;
       *)
-        # Where it happened is for the report; what was wrong stands here whole.
+        # Print the whole message, and leave the stack trace to the report.
         [[ $line != $'\tat '* ]] || told=0
         [[ $line != 'Caused by: '* ]] || told=40
         if [ "$told" -gt 0 ]; then
@@ -102,7 +102,7 @@ minutes() {
   printf '%s:%02d' $(($1 / 60)) $(($1 % 60))
 }
 
-# Says how the test classes $2... went, by the reports that are newer than the file $1. Fails when a test did, or did not run.
+# Summarizes the test classes $2... from the reports newer than the file $1. Fails if a test failed or did not run.
 summarize() {
   local report head tests=0 failed=0 left=0 number class silent=() reports=()
   mapfile -t reports < <(find "$root" -path '*/target/surefire-reports/TEST-*.xml' -newer "$1")
@@ -121,7 +121,7 @@ summarize() {
     [[ " ${reports[*]} " == */TEST-"$class".xml\ * ]] || silent+=("${class#io.kvorum.}")
   done
   printf '\n'
-  [ ${#silent[@]} = 0 ] || printf 'kvorum: these classes did not run to their end: %s\n' "${silent[*]}"
+  [ ${#silent[@]} = 0 ] || printf 'kvorum: these classes did not finish: %s\n' "${silent[*]}"
   if [ "$failed" -gt 0 ]; then
     printf 'kvorum: %s of %s tests failed:\n' "$failed" "$tests"
     grep -lE '<(failure|error)[ >]' "${reports[@]}" | while IFS= read -r report; do
@@ -131,11 +131,11 @@ summarize() {
     done
   fi
   if [ "$left" -gt 0 ]; then
-    printf 'kvorum: %s tests were left out, of these classes:\n' "$left"
+    printf 'kvorum: %s tests were skipped in these classes:\n' "$left"
     grep -l '<skipped' "${reports[@]}" | sed 's/.*\.\([^.]*\)\.xml$/\1/' | sort -u | xargs | fold -sw 110 | sed 's/^/  /'
     missing_packages
-    [ ${#packages[@]} = 0 ] || printf 'kvorum: programs are missing; on Debian, as root: apt-get install %s\n' "${packages[*]}"
-    [ "$(id -u)" = 0 ] || printf 'kvorum: the installation of the Debian package is tested only as root\n'
+    [ ${#packages[@]} = 0 ] || printf 'kvorum: some programs are missing; on Debian, run as root: apt-get install %s\n' "${packages[*]}"
+    [ "$(id -u)" = 0 ] || printf 'kvorum: installing the Debian package is only tested as root\n'
   fi
   printf 'kvorum: %s tests of %s classes ran in %s min\n' $((tests - left)) ${#reports[@]} "$(minutes "$SECONDS")"
   [ "$failed" = 0 ] && [ ${#silent[@]} = 0 ]
@@ -148,16 +148,16 @@ find_classes() {
     class=${file#*/src/test/java/} class=${class%.java}
     classes+=("${class//\//.}") modules+=("${file%%/src/test/*}")
   done < <(find "$root" \( -name target -o -path "$root/.*" \) -prune -o -path '*/src/test/java/*' -name "$1.java" -printf '%P\n')
-  [ -n "$class" ] || fail "there is no test class $1"
+  [ -n "$class" ] || fail "test class $1 not found"
 }
 
-# Has the run use the Kubernetes of the kubeconfig, one class at a time; without names, for every scenario.
+# Selects the cluster of the kubeconfig, one class at a time. Without class names it selects every scenario.
 choose_kubernetes() {
   local file context
-  [ "${place[power-off]:+given}" = "${place[power-on]:+given}" ] || fail '--power-off and --power-on go together'
+  [ "${place[power-off]:+given}" = "${place[power-on]:+given}" ] || fail '--power-off and --power-on must be used together'
   context=$(kubectl config current-context 2>&1) && file=$(kubectl get --raw /readyz --request-timeout=20s 2>&1) \
-    || fail "--kubernetes needs kubectl and a cluster that answers; set KUBECONFIG. ${file:-$context}"
-  printf 'kvorum: the tests will use the Kubernetes of the context %s\n' "$context" >&2
+    || fail "--kubernetes needs kubectl and a reachable cluster; set KUBECONFIG. ${file:-$context}"
+  printf 'kvorum: testing against the Kubernetes context %s\n' "$context" >&2
   arguments+=(-Dsuite.kubernetes=true -Dtest.threads=1)
   for name in "${!place[@]}"; do
     arguments+=("-Dsuite.$name=${place[$name]}")
@@ -180,12 +180,12 @@ run_tests() {
         shift
         ;;
       --) arguments=("${@:2}"); break ;;
-      -*) fail "test knows no $1; ./kvorum test --help lists what it takes" ;;
+      -*) fail "unknown flag $1; see ./kvorum test --help" ;;
       *) names+=("$1") ;;
     esac
     shift
   done
-  [ -n "$real" ] || [ ${#place[@]} = 0 ] || fail '--images, --power-off and --power-on are flags of --kubernetes'
+  [ -n "$real" ] || [ ${#place[@]} = 0 ] || fail '--images, --power-off and --power-on require --kubernetes'
   [ -z "$real" ] || choose_kubernetes
   if [ ${#names[@]} -gt 0 ]; then
     for name in "${names[@]}"; do
@@ -202,11 +202,11 @@ run_tests() {
   build checked
   start=$root/target/test.start
   touch "$start"
-  printf 'kvorum: testing; what the tests print stands in MODULE/target/surefire-reports\n'
+  printf 'kvorum: running the tests; their output is in MODULE/target/surefire-reports\n'
   # Three modules at a time: the suite, and two others beside it.
-  # The build has compiled the tests, against jars. That the same classes stand in folders now is no reason to compile them again.
+  # The build compiled the tests against jars. Now the same classes are in directories, which must not trigger a recompile.
   PATH=$PATH:/usr/sbin KVORUM_BUILD=skip maven test -T 3 --fail-at-end -Dmaven.test.failure.ignore -Dmaven.main.skip -Dquick \
     -Dmaven.compiler.useIncrementalCompilation=false \
-    -Deffort="$effort" "${arguments[@]}" | tell_tests "${#classes[@]}" || status=$?
+    -Deffort="$effort" "${arguments[@]}" | filter_test_log "${#classes[@]}" || status=$?
   summarize "$start" "${classes[@]}" && return "$status"
 }

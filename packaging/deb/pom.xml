@@ -27,7 +27,7 @@
   </dependencies>
 
   <profiles>
-    <!-- Not for who only wants to run it from here. -->
+    <!-- -Dquick skips the package. -->
     <profile>
       <id>package</id>
       <activation>

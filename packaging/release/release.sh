@@ -8,12 +8,12 @@ release_usage() {
   cat <<'TEXT'
 Usage: ./kvorum release --key FILE [--arm64-images FOLDER] [--check]
 
-Makes the files of a release in target/release, with SBOMs, checksums and a signature. It publishes nothing.
-It needs an amd64 machine and a clean Git tree. docs/develop/releasing.md tells more.
+Builds a release in target/release, with SBOMs, checksums and a signature. It does not publish anything.
+It needs an amd64 machine and a clean Git tree. See docs/develop/releasing.md.
 
-  --key FILE             the private key that signs: ECDSA P-256, as PEM without a password
-  --arm64-images FOLDER  take the images that `./kvorum images` made on an arm64 machine, which have start-up caches
-  --check                only check the key, the tree and the versions
+  --key FILE             the signing key: an ECDSA P-256 private key in PEM format, without a password
+  --arm64-images FOLDER  use the images that `./kvorum images` built on an arm64 machine; they have start-up caches
+  --check                only check the key, the Git tree and the versions
 TEXT
 }
 
@@ -28,7 +28,7 @@ release() {
         if [ "$1" = --key ]; then key=$2; else arm64_images=$2; fi
         shift
         ;;
-      *) fail "release knows no $1; ./kvorum release --help lists what it takes" ;;
+      *) fail "unknown flag $1; see ./kvorum release --help" ;;
     esac
     shift
   done
@@ -42,7 +42,7 @@ release() {
   find_jdk
 
   umask 022
-  # What is meant for the programs on this machine stays out of the release.
+  # The user's local settings must not end up in the release.
   unset KVORUM_JAVA_OPTS KVORUM_BUILD
   rm -rf "$out" "$work"
   mkdir -p "$out" "$work"
@@ -66,8 +66,8 @@ need() {
 }
 
 check_key() {
-  local advice='Make one with: openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out FILE'
-  [ -n "$key" ] || fail "release needs --key FILE, the private key that signs. $advice"
+  local advice='Create one with: openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out FILE'
+  [ -n "$key" ] || fail "release needs --key FILE, the signing key. $advice"
   [ -r "$key" ] || fail "cannot read the key $key. $advice"
   [[ $(openssl pkey -in "$key" -passin pass: -noout -text_pub 2>/dev/null) == *prime256v1* ]] \
     || fail "$key is not an ECDSA P-256 private key without a password. $advice"
@@ -75,8 +75,8 @@ check_key() {
 
 check_tree() {
   local changes
-  changes=$(git -C "$root" status --porcelain) || fail "release needs a Git checkout, and $root is none"
-  [ -z "$changes" ] || fail "the tree has changes that are not committed; commit or remove them:"$'\n'"$changes"
+  changes=$(git -C "$root" status --porcelain) || fail "release needs a Git checkout, but $root is not one"
+  [ -z "$changes" ] || fail "some changes are not committed; commit or remove them:"$'\n'"$changes"
 }
 
 check_versions() {
@@ -92,21 +92,21 @@ check_versions() {
       grep -Hm1 '^## ' CHANGELOG.md || echo 'CHANGELOG.md: no section'
     } | grep -vE "[ :\"]${version//./\\.}\"?\$" || :
   )
-  [ -z "$wrong" ] || fail "pom.xml has the version $version, and these lines have another; make them agree:"$'\n'"$wrong"
+  [ -z "$wrong" ] || fail "pom.xml has the version $version, but these lines have another version:"$'\n'"$wrong"
 }
 
 check_machine() {
   local image
-  [ "$(uname -m)" = x86_64 ] || fail 'release runs on amd64. On arm64 run ./kvorum images, and pass its archives by --arm64-images'
+  [ "$(uname -m)" = x86_64 ] || fail 'release runs on amd64. On arm64 run ./kvorum images, and pass its archives with --arm64-images'
   need helm kubectl dpkg-deb etcdctl curl
   for image in store operator; do
     [ -z "$arm64_images" ] || [ -r "$arm64_images/$image-arm64.tar" ] \
-      || fail "there is no $arm64_images/$image-arm64.tar; ./kvorum images --platform arm64 makes it"
+      || fail "$arm64_images/$image-arm64.tar does not exist; build it with ./kvorum images --platform arm64"
   done
 }
 
 step() {
-  printf 'kvorum: release: %s\n' "$1" >&2
+  printf 'kvorum: release: building %s\n' "$1" >&2
 }
 
 # Packs the folder $2 of $work as the file $1 of the release.
@@ -160,7 +160,7 @@ release_plugin() {
     cp "$root"/{LICENSE,packaging/programs.sh,packaging/release/kubectl-kvorum,packaging/kubectl/kubectl_complete-kvorum} "$plugin"
     if [ $platform = amd64 ]; then
       train_kubernetes "$plugin"
-      [ -s "$plugin/kubectl.aot" ] || fail 'the plugin has no start-up cache; the reason stands above'
+      [ -s "$plugin/kubectl.aot" ] || fail 'the plugin has no start-up cache; see the error above'
     fi
     work=$work/$platform pack "kubectl-kvorum-$version-linux-$platform.tar.gz" kubectl-kvorum
   done

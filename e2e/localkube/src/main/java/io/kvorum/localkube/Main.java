@@ -20,13 +20,13 @@ import picocli.CommandLine.ParameterException;
 /// The program behind `./kvorum up`, `down`, `demo` and `localkube`.
 @Command(
     name = "kvorum localkube",
-    description = "A Kubernetes for this machine: its Pods are processes with loopback addresses.",
+    description = "Run a local Kubernetes whose Pods are processes with loopback addresses.",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {UpCommand.class, DownCommand.class, DemoCommand.class, FaultCommand.class})
 public final class Main {
 
-  /// What the launcher offers without the word `localkube` before it.
+  /// The commands that the launcher also offers without the prefix `localkube`.
   private static final List<String> SHORT = List.of("up", "down", "demo");
 
   private Main() {}
@@ -56,13 +56,13 @@ public final class Main {
     command.getSubcommands().values().forEach(each -> showVersion(each, version));
   }
 
-  /// One line, and where to read on: the whole help would hide it.
+  /// Prints one line and a pointer to the help. The full help text would hide the error.
   private static int wrongUsage(ParameterException failure) {
     String command = failure.getCommandLine().getCommandSpec().qualifiedName();
     failure
         .getCommandLine()
         .getErr()
-        .println("kvorum: " + failure.getMessage() + "; ./" + command + " --help tells more");
+        .println("kvorum: " + failure.getMessage() + "; see ./" + command + " --help");
     return 2;
   }
 

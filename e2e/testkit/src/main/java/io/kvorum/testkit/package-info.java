@@ -1,4 +1,4 @@
-/// What every test may lean on: golden texts, seed loops, style checks, processes and ports.
+/// Tools for all tests: golden files, seed loops, processes, addresses and certificates.
 @NullMarked
 package io.kvorum.testkit;
 

@@ -89,7 +89,7 @@ record Archive(Path output, Image image, Platform platform, String version) {
               .setApplicationLayersCache(scratch));
     } catch (RegistryException | ExecutionException | CacheDirectoryCreationException e) {
       String from = base == null ? "" : " from the base image " + base;
-      throw new ImageBuildException("cannot make " + file() + from + ": " + e.getMessage(), e);
+      throw new ImageBuildException("cannot create " + file() + from + ": " + e.getMessage(), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new ImageBuildException("interrupted while writing " + file(), e);

@@ -48,7 +48,7 @@ final class Debian {
   Debian(String mirror, Platform platform, Path downloads) throws ImageBuildException {
     if (!mirror.matches("(https|file):.*")) {
       throw new ImageBuildException(
-          "--mirror %s: anybody on the way could change its packages; use an https: or file: URL"
+          "--mirror %s: packages could be modified in transit; use an https: or file: URL"
               .formatted(mirror));
     }
     this.mirror = mirror.replaceFirst("/+$", "");
@@ -74,7 +74,7 @@ final class Debian {
         throw unreachable(url, e);
       }
       if (!fits(file, listing)) {
-        throw new ImageBuildException(url + " does not have the checksum that the mirror's index names");
+        throw new ImageBuildException(url + " does not have the checksum listed in the mirror's index");
       }
     }
     return new DebianPackage(name, listing.paragraph(), file);
@@ -125,7 +125,7 @@ final class Debian {
 
   private static ImageBuildException unreachable(String url, Exception cause) {
     return new ImageBuildException(
-        "cannot fetch %s (%s). Name a mirror of Debian that this machine reaches with --mirror URL"
+        "cannot fetch %s (%s). Use --mirror URL to choose a Debian mirror that is reachable"
             .formatted(url, cause),
         cause);
   }

@@ -25,9 +25,9 @@ import picocli.CommandLine.TypeConversionException;
     usageHelpWidth = 110,
     description = {
       "",
-      "Builds the container images of member (store) and operator as OCI archives,"
-          + " IMAGE-PLATFORM.tar. It needs no container engine, no registry and no root."
-          + " docs/run/images.md tells more.",
+      "Builds the container images of the member (store) and the operator as OCI archives named"
+          + " IMAGE-PLATFORM.tar. Needs no container engine, registry or root privileges."
+          + " See docs/run/images.md.",
       ""
     })
 public final class Main implements Callable<Integer> {
@@ -36,7 +36,7 @@ public final class Main implements Callable<Integer> {
       names = "--image",
       split = ",",
       paramLabel = "NAME",
-      description = "store, operator, or both (the default)")
+      description = "store, operator, or both (default: both)")
   private Set<Image> images = EnumSet.allOf(Image.class);
 
   @Option(
@@ -44,58 +44,58 @@ public final class Main implements Callable<Integer> {
       split = ",",
       paramLabel = "NAME",
       description =
-          "amd64, arm64, or both (the default). Only this machine's own gets start-up caches;"
-              + " for the other, 370 MB are fetched once")
+          "amd64, arm64, or both (default: both). Only this machine's platform gets start-up caches."
+              + " The other platform needs a one-time download of 370 MB")
   private Set<Platform> platforms = EnumSet.allOf(Platform.class);
 
   @Option(
       names = "--training",
       paramLabel = "LENGTH",
       description =
-          "how much the start-up caches learn: none, short, or long (the default), which takes a"
-              + " minute more and brings members to full speed sooner")
+          "training run for the start-up caches: none, short or long (default: long). A long run"
+              + " takes a minute more, and members reach full speed sooner")
   private Training training = Training.LONG;
 
   @Option(
       names = "--base",
       paramLabel = "IMAGE",
-      description = "an image with glibc and libstdc++ to build on, in place of Debian's packages")
+      description = "base image with glibc and libstdc++, instead of Debian's packages")
   private @Nullable ImageReference base;
 
   @Option(
       names = "--mirror",
       paramLabel = "URL",
-      description = "where debian/ and debian-security/ are (${DEFAULT-VALUE})")
+      description = "Debian mirror with debian/ and debian-security/ (default: ${DEFAULT-VALUE})")
   private String mirror = "https://deb.debian.org";
 
   @Option(
       names = "--output",
-      paramLabel = "FOLDER",
-      description = "where the archives go (target/images)")
+      paramLabel = "DIR",
+      description = "directory for the archives (default: target/images)")
   private Path output;
 
   @Option(
       names = "--push",
       paramLabel = "REGISTRY/PREFIX",
       description =
-          "also push them, as REGISTRY/PREFIX/IMAGE:VERSION with all platforms under one tag."
-              + " Credentials are those of `docker login`")
+          "also push the images as REGISTRY/PREFIX/IMAGE:VERSION, with all platforms under one tag."
+              + " Uses the credentials of `docker login`")
   private @Nullable String prefix;
 
   @Option(
       names = "--no-build",
-      description = "take the archives that are there, as those of several machines")
+      description = "use the existing archives, for example those built on several machines")
   private boolean noBuild;
 
   @Option(
       names = "--insecure",
-      description = "accept a registry with plain HTTP or an unknown certificate")
+      description = "allow a registry with plain HTTP or an untrusted certificate")
   private boolean insecure;
 
   @Option(
       names = {"-h", "--help"},
       usageHelp = true,
-      description = "show this text")
+      description = "show this help")
   boolean help;
 
   private final Path project;
@@ -117,7 +117,7 @@ public final class Main implements Callable<Integer> {
     return new CommandLine(new Main(project, version))
         .registerConverter(ImageReference.class, Main::reference)
         .setParameterExceptionHandler((wrong, _) -> {
-          String hint = "; ./kvorum images --help lists the options";
+          String hint = "; see ./kvorum images --help";
           wrong.getCommandLine().getErr().println("kvorum: " + wrong.getMessage() + hint);
           return 2;
         })
@@ -135,7 +135,7 @@ public final class Main implements Callable<Integer> {
     try {
       return ImageReference.parse(name);
     } catch (InvalidImageReferenceException _) {
-      throw new TypeConversionException("'" + name + "' is not the name of an image");
+      throw new TypeConversionException("'" + name + "' is not a valid image name");
     }
   }
 
@@ -167,16 +167,16 @@ public final class Main implements Callable<Integer> {
     var debian = new Debian(mirror, platform, project.resolve("target/debian"));
     var programs = new ProgramFiles(project, project.resolve("target/dist/current").toRealPath());
     Path shared = scratch.resolve("shared");
-    tell(platform + ": the Java runtime");
+    tell(platform + ": linking the Java runtime");
     JavaRuntime.add(debian, platform, shared, scratch.resolve("jdk"));
     if (base == null) {
-      tell(platform + ": system libraries from Debian");
+      tell(platform + ": adding system libraries from Debian");
       SystemFiles.add(debian, platform, shared);
     }
     Training possible = platform.isThisMachine() ? training : Training.NONE;
     for (Image image : images) {
       Archive archive = archive(image, platform);
-      tell(platform + ": " + image + (possible == Training.NONE ? "" : ", with start-up caches"));
+      tell(platform + ": building " + image + (possible == Training.NONE ? "" : ", with start-up caches"));
       Files.deleteIfExists(archive.file());
       Folders.delete(archive.root());
       Folders.copy(shared, archive.root());
@@ -198,7 +198,7 @@ public final class Main implements Callable<Integer> {
         Archive archive = archive(image, platform);
         Path file = archive.file();
         if (Files.notExists(file)) {
-          throw new ImageBuildException(file + " is not there. Build it, or leave it out by --platform");
+          throw new ImageBuildException(file + " does not exist. Build it, or exclude it with --platform");
         }
         Path here = Path.of("").toAbsolutePath();
         Path shown = file.startsWith(here) ? here.relativize(file) : file;
@@ -223,7 +223,7 @@ public final class Main implements Callable<Integer> {
       return ImageReference.parse(prefix.replaceFirst("/$", "") + "/" + image + ":" + version);
     } catch (InvalidImageReferenceException e) {
       throw new ImageBuildException(
-          "--push takes a registry and a prefix, as registry.example.org/team, not " + prefix, e);
+          "--push takes a registry and a prefix, such as registry.example.org/team, not " + prefix, e);
     }
   }
 

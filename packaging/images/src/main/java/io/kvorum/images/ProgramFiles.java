@@ -102,7 +102,7 @@ record ProgramFiles(Path project, Path built) {
     }
     if (jars.size() != 1) {
       throw new ImageBuildException(
-          "the build has %d jars %s, not one: %s. Run mvn clean, then try again"
+          "expected one jar %2$s in the build, found %1$d: %3$s. Run mvn clean, then try again"
               .formatted(jars.size(), library.jar(), jars));
     }
     try (var jar = new ZipFile(jars.getFirst().toFile())) {
@@ -131,6 +131,6 @@ record ProgramFiles(Path project, Path built) {
     words.add(project.resolve("packaging/images/finish.sh").toString());
     words.addAll(List.of(root.toString(), "/" + Image.HOME, training.toString()));
     words.addAll(image.programs());
-    Subprocess.run("make the start-up caches of " + image + " (--training none does without)", words);
+    Subprocess.run("create the start-up caches of " + image + " (--training none skips them)", words);
   }
 }

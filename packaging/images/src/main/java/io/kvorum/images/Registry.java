@@ -61,7 +61,7 @@ final class Registry {
       return client.pushManifest(index, target.getQualifier());
     } catch (IOException | RegistryException | CredentialRetrievalException e) {
       throw new ImageBuildException(
-          ("cannot push %s: %s\nCredentials are those of `docker login`. A registry without a"
+          ("cannot push %s: %s\nLog in with `docker login`. A registry without a"
                   + " trusted certificate needs --insecure.")
               .formatted(target, e.getMessage()),
           e);

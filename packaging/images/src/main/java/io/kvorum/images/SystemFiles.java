@@ -99,7 +99,7 @@ final class SystemFiles {
     Path java = root.resolve(Image.JAVA);
     String path = "%s:%s/lib:%2$s/lib/server".formatted(root.resolve(platform.libraries()), java);
     String remedy =
-        ". Build with Eclipse Temurin as JAVA_HOME, or name an image that fits by --base";
+        ". Build with Eclipse Temurin as JAVA_HOME, or choose a suitable image with --base";
     for (Path file : Folders.walk(root.resolve(Image.HOME))) {
       if (!file.toString().endsWith(".so")) {
         continue;

@@ -93,7 +93,7 @@ final class RegistryTest {
   void missingArchive_pushesNothing() throws IOException {
     Files.delete(folder.resolve("store-arm64.tar"));
     assertThat(push("--insecure")).isEqualTo(1);
-    assertThat(errors.toString()).contains("store-arm64.tar is not there");
+    assertThat(errors.toString()).contains("store-arm64.tar does not exist");
     assertThat(registry.uploads()).isZero();
   }
 

@@ -61,7 +61,7 @@ public record DeleteOptions(
       case "Orphan" -> Propagation.ORPHAN;
       default ->
           throw ApiException.badRequest(
-              "propagationPolicy \"" + text + "\": supported are Background, Foreground, Orphan");
+              "propagationPolicy \"" + text + "\": supported values are Background, Foreground, Orphan");
     };
   }
 }

@@ -177,7 +177,7 @@ final class Writes {
       if (result instanceof ObjectNode object) {
         return object;
       }
-      throw new PatchException("the patched document is no object");
+      throw new PatchException("the patched document is not an object");
     } catch (PatchException e) {
       throw ApiException.badRequest(String.valueOf(e.getMessage()));
     }
@@ -362,7 +362,7 @@ final class Writes {
               + version
               + " "
               + kind
-              + ", but this request is about "
+              + ", but this request is for "
               + type.apiVersion()
               + " "
               + type.kind());

@@ -129,7 +129,7 @@ record ResourceRequest(
       }
       return Json.parse(request.body());
     } catch (IOException e) {
-      throw ApiException.badRequest("the body can't be read: " + e.getMessage());
+      throw ApiException.badRequest("cannot parse the request body: " + e.getMessage());
     }
   }
 }

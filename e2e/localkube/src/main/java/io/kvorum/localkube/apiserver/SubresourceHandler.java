@@ -48,8 +48,8 @@ final class SubresourceHandler {
       case "exec", "attach", "portforward" ->
           throw ApiException.notImplemented(
               call.subresource()
-                  + " is not served by this local Kubernetes: a Pod is a process of this machine;"
-                  + " reach it at its Pod address");
+                  + " is not supported by the local Kubernetes: a Pod is a local process, so"
+                  + " connect to its Pod IP");
       default -> throw ApiException.noSuchPath();
     }
   }

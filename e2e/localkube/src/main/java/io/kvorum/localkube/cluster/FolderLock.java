@@ -74,7 +74,7 @@ public final class FolderLock implements AutoCloseable {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       return tryLock(channel) ? OptionalLong.empty() : OptionalLong.of(pid(file));
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot look at the lock " + file, e);
+      throw new UncheckedIOException("cannot check the lock " + file, e);
     }
   }
 
@@ -95,7 +95,7 @@ public final class FolderLock implements AutoCloseable {
       channel.close();
       HELD_HERE.remove(file);
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot release the lock of a state folder", e);
+      throw new UncheckedIOException("cannot release the lock of the state directory", e);
     }
   }
 }

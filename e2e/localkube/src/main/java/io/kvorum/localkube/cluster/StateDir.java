@@ -41,7 +41,7 @@ public record StateDir(Path root) {
           directory,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot make the folder " + directory, e);
+      throw new UncheckedIOException("cannot create the directory " + directory, e);
     }
   }
 

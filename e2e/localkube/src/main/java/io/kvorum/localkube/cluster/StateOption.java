@@ -9,9 +9,9 @@ public final class StateOption {
 
   @Option(
       names = "--state-dir",
-      paramLabel = "FOLDER",
+      paramLabel = "DIR",
       description =
-          "Where everything is kept (default: KVORUM_STATE_DIR, else .kvorum beside the launcher).")
+          "State directory (default: $KVORUM_STATE_DIR, or .kvorum next to the launcher).")
   private @Nullable Path stateDir;
 
   /// The folder, which may not exist yet.

@@ -20,18 +20,18 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "demo",
     description = {
-      "The scripted tour: form a cluster of 3, write 1,000 keys, scale to 5, kill -9 a member and"
-          + " destroy its volume, wait for the replacement, scale to 3, read all keys back through"
+      "Run a scripted tour: create a cluster of 3, write 1,000 keys, scale to 5, kill the leader and"
+          + " destroy its volume, wait for the replacement, scale to 3, and read all keys back from"
           + " every member.",
       "",
-      "It runs in a temporary folder on free ports, beside a live 'up', and leaves nothing behind."
-          + " Exit code 0 says that every step was seen to happen.",
+      "The tour uses a temporary directory and free ports, so it can run next to 'up'. It cleans up"
+          + " afterwards, and exits with 0 if every step succeeded.",
       ""
     },
     mixinStandardHelpOptions = true)
 public final class DemoCommand implements Callable<Integer> {
 
-  @Option(names = "--keep", description = "Keep the temporary folder with its logs.")
+  @Option(names = "--keep", description = "Keep the temporary directory and its logs.")
   private boolean keep;
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -46,13 +46,13 @@ public final class DemoCommand implements Callable<Integer> {
     Thread atExit = Thread.ofPlatform().unstarted(() -> leave(kubernetes, folder, closed));
     Runtime.getRuntime().addShutdownHook(atExit);
     try {
-      out.println("export KUBECONFIG=" + kubernetes.kubeconfig() + "   # to look on from outside");
+      out.println("export KUBECONFIG=" + kubernetes.kubeconfig() + "   # to watch with kubectl");
       var tour = new Tour(kubernetes, new Installation(kubernetes, root), out);
       tour.run();
       tour.printTimeline();
-      out.println("\nEverything was seen.");
+      out.println("\nAll steps succeeded.");
       return 0;
-    } catch (Tour.Missed e) {
+    } catch (Tour.StepFailedException e) {
       out.flush();
       spec.commandLine().getErr().println("kvorum: the tour failed: " + e.getMessage());
       return 1;

@@ -37,15 +37,15 @@ final class Tour {
   private static final Duration BOUND = Duration.ofMinutes(4);
 
   /// A step was not seen to happen.
-  static final class Missed extends Exception {
-    Missed(String what) {
+  static final class StepFailedException extends Exception {
+    StepFailedException(String what) {
       super(what);
     }
   }
 
   /// What a step does.
   private interface Action {
-    void run() throws IOException, InterruptedException, Missed;
+    void run() throws IOException, InterruptedException, StepFailedException;
   }
 
   private record Step(String name, Duration took) {}
@@ -64,18 +64,18 @@ final class Tour {
     this.out = out;
   }
 
-  void run() throws IOException, InterruptedException, Missed {
-    step("form a cluster of 3", this::form);
+  void run() throws IOException, InterruptedException, StepFailedException {
+    step("create a cluster of 3", this::form);
     step("write " + KEYS + " keys", this::write);
     step("scale to 5", () -> scale(5));
     var victim = new String[1];
-    step("kill -9 a member and destroy its volume", () -> victim[0] = hurt());
+    step("kill the leader and destroy its volume", () -> victim[0] = destroyLeader());
     step("wait for the replacement", () -> awaitReplacement(victim[0]));
     step("scale to 3", () -> scale(3));
-    step("read " + KEYS + " keys back through every member", this::readBack);
+    step("read " + KEYS + " keys back from every member", this::readBack);
   }
 
-  private void step(String name, Action action) throws IOException, InterruptedException, Missed {
+  private void step(String name, Action action) throws IOException, InterruptedException, StepFailedException {
     out.println("\n" + name);
     out.flush();
     long start = System.nanoTime();
@@ -83,13 +83,13 @@ final class Tour {
     steps.add(new Step(name, Duration.ofNanos(System.nanoTime() - start)));
   }
 
-  private void form() throws IOException, InterruptedException, Missed {
+  private void form() throws IOException, InterruptedException, StepFailedException {
     installation.operator();
     installation.sample();
     await("3 members form the cluster", 3, "");
   }
 
-  private void write() throws InterruptedException, Missed {
+  private void write() throws InterruptedException, StepFailedException {
     for (int i = 0; i < KEYS; i++) {
       written.put(String.format(Locale.ROOT, "%s%04d", PREFIX, i), "value of " + i);
     }
@@ -106,14 +106,14 @@ final class Tour {
         each.get();
       }
     } catch (ExecutionException e) {
-      throw new Missed("a key could not be written: " + e.getCause());
+      throw new StepFailedException("cannot write a key: " + e.getCause());
     } finally {
       clients.forEach(DemoClient::close);
     }
-    progress.say(KEYS + " keys are acknowledged, written through " + clients.size() + " members");
+    progress.say("wrote " + KEYS + " keys through " + clients.size() + " members");
   }
 
-  private void scale(int replicas) throws InterruptedException, Missed {
+  private void scale(int replicas) throws InterruptedException, StepFailedException {
     ObjectNode scale = Json.object();
     Json.with(scale, "spec").put("replicas", replicas);
     kubernetes.api().updateScale(target("scale"), scale, WriteOptions.of("kvorum-demo"));
@@ -121,19 +121,19 @@ final class Tour {
   }
 
   /// Destroys the leader with all its data; returns its name.
-  private String hurt() throws IOException, InterruptedException, Missed {
+  private String destroyLeader() throws IOException, InterruptedException, StepFailedException {
     String leader = Json.text(cluster(), "status", "leader");
     ObjectNode pod =
         installation.members(cluster()).stream()
             .filter(each -> Json.text(each, "metadata", "name").equals(leader))
             .findFirst()
-            .orElseThrow(() -> new Missed("the status names no leader among the members"));
+            .orElseThrow(() -> new StepFailedException("the status names no leader among the members"));
     String claim =
         Json.items(pod, "spec", "volumes").stream()
             .map(each -> Json.text(each, "persistentVolumeClaim", "claimName"))
             .filter(name -> !name.isEmpty())
             .findFirst()
-            .orElseThrow(() -> new Missed(leader + " has no volume"));
+            .orElseThrow(() -> new StepFailedException(leader + " has no volume"));
     try (Faults faults = new Faults(kubernetes.kubeconfig())) {
       faults.loseVolume(NAMESPACE, claim);
     }
@@ -141,26 +141,26 @@ final class Tour {
     return leader;
   }
 
-  private void awaitReplacement(String victim) throws InterruptedException, Missed {
-    await("another member takes the place of " + victim, 5, victim);
+  private void awaitReplacement(String victim) throws InterruptedException, StepFailedException {
+    await("a new member replaces " + victim, 5, victim);
   }
 
-  private void readBack() throws Missed {
+  private void readBack() throws StepFailedException {
     List<DemoClient> clients = clients();
     try {
       for (DemoClient client : clients) {
         Map<String, String> found = client.all(PREFIX);
         if (!found.equals(written)) {
-          throw new Missed("a member answers " + found.size() + " keys, or other values");
+          throw new StepFailedException("a member returned " + found.size() + " keys that differ from those written");
         }
       }
     } finally {
       clients.forEach(DemoClient::close);
     }
-    progress.say("each of " + clients.size() + " members returns all " + KEYS + " keys");
+    progress.say("all " + clients.size() + " members returned all " + KEYS + " keys");
   }
 
-  private void await(String what, int members, String without) throws InterruptedException, Missed {
+  private void await(String what, int members, String without) throws InterruptedException, StepFailedException {
     boolean seen =
         progress.await(
             BOUND,
@@ -169,7 +169,7 @@ final class Tour {
                     && names().size() == members
                     && !names().contains(without));
     if (!seen) {
-      throw new Missed("not seen within " + BOUND.toSeconds() + " s: " + what);
+      throw new StepFailedException("timed out after " + BOUND.toSeconds() + " s waiting until " + what);
     }
     progress.say("members: " + String.join(" ", names()));
   }
@@ -195,13 +195,13 @@ final class Tour {
         .toList();
   }
 
-  private List<DemoClient> clients() throws Missed {
+  private List<DemoClient> clients() throws StepFailedException {
     var clients = new ArrayList<DemoClient>();
     for (JsonNode pod : installation.members(cluster())) {
       clients.add(new DemoClient(Json.text(pod, "status", "podIP"), CLIENT_PORT));
     }
     if (clients.isEmpty()) {
-      throw new Missed("the cluster has no members");
+      throw new StepFailedException("the cluster has no members");
     }
     return clients;
   }
@@ -214,7 +214,7 @@ final class Tour {
       total = total.plus(step.took());
       out.printf(Locale.ROOT, "%8.1f s  %s%n", step.took().toMillis() / 1e3, step.name());
     }
-    out.printf(Locale.ROOT, "%8.1f s  in all%n", total.toMillis() / 1e3);
+    out.printf(Locale.ROOT, "%8.1f s  total%n", total.toMillis() / 1e3);
     out.flush();
   }
 }

@@ -14,7 +14,7 @@ import picocli.CommandLine.Spec;
 /// `./kvorum localkube fault …`
 @Command(
     name = "fault",
-    description = "Hurt a running local Kubernetes on purpose, and watch it heal.",
+    description = "Inject a fault into the running local Kubernetes.",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND")
 public final class FaultCommand {
@@ -24,14 +24,14 @@ public final class FaultCommand {
   @Option(
       names = {"-n", "--namespace"},
       defaultValue = "default",
-      description = "Namespace of the Pod or claim (default: ${DEFAULT-VALUE}).")
+      description = "Namespace of the Pod or PVC (default: ${DEFAULT-VALUE}).")
   private String namespace = "default";
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
   @Command(
       name = "kill",
-      description = "kill -9 a Pod's processes.",
+      description = "Kill a Pod's processes (SIGKILL).",
       mixinStandardHelpOptions = true)
   int kill(@Parameters(paramLabel = "POD") String pod) throws IOException, InterruptedException {
     try (Faults faults = open()) {
@@ -41,7 +41,7 @@ public final class FaultCommand {
 
   @Command(
       name = "pause",
-      description = "Stop a Pod's processes (SIGSTOP); 'resume' lets them go on.",
+      description = "Pause a Pod's processes (SIGSTOP).",
       mixinStandardHelpOptions = true)
   int pause(@Parameters(paramLabel = "POD") String pod) throws IOException, InterruptedException {
     try (Faults faults = open()) {
@@ -51,7 +51,7 @@ public final class FaultCommand {
 
   @Command(
       name = "resume",
-      description = "Let a Pod's paused processes go on.",
+      description = "Resume a Pod's paused processes (SIGCONT).",
       mixinStandardHelpOptions = true)
   int resume(@Parameters(paramLabel = "POD") String pod) throws IOException, InterruptedException {
     try (Faults faults = open()) {
@@ -61,7 +61,7 @@ public final class FaultCommand {
 
   @Command(
       name = "lose-node",
-      description = "A node stops answering and its processes die; 'return-node' brings it back.",
+      description = "Make a node unreachable and kill its processes. 'return-node' undoes this.",
       mixinStandardHelpOptions = true)
   int loseNode(@Parameters(paramLabel = "NODE") String node)
       throws IOException, InterruptedException {
@@ -73,7 +73,7 @@ public final class FaultCommand {
 
   @Command(
       name = "return-node",
-      description = "Bring a lost node back, with its volumes.",
+      description = "Bring a lost node back with its volumes.",
       mixinStandardHelpOptions = true)
   int returnNode(@Parameters(paramLabel = "NODE") String node)
       throws IOException, InterruptedException {
@@ -85,13 +85,13 @@ public final class FaultCommand {
 
   @Command(
       name = "lose-volume",
-      description = "Destroy the volume of a claim, and kill the processes that use it.",
+      description = "Destroy a PVC's volume and kill the processes that use it.",
       mixinStandardHelpOptions = true)
-  int loseVolume(@Parameters(paramLabel = "CLAIM") String claim)
+  int loseVolume(@Parameters(paramLabel = "PVC") String claim)
       throws IOException, InterruptedException {
     try (Faults faults = open()) {
       faults.loseVolume(namespace, claim);
-      return say("the volume of " + claim + " is lost");
+      return say("destroyed the volume of " + claim);
     }
   }
 

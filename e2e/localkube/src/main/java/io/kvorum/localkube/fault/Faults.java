@@ -63,15 +63,15 @@ public final class Faults implements AutoCloseable {
     ObjectNode found =
         client
             .get(path)
-            .orElseThrow(() -> new IOException("no claim " + claim + " in " + namespace));
+            .orElseThrow(() -> new IOException("PVC " + claim + " not found in namespace " + namespace));
     String volume = Json.text(found, "spec", "volumeName");
     if (volume.isEmpty()) {
-      throw new IOException("claim " + claim + " has no volume yet");
+      throw new IOException("PVC " + claim + " has no volume yet");
     }
     String volumePath = "/api/v1/persistentvolumes/" + volume;
     Optional<ObjectNode> object = client.get(volumePath);
     if (object.isEmpty()) {
-      throw new IOException("the volume of claim " + claim + " is lost already");
+      throw new IOException("the volume of PVC " + claim + " is already destroyed");
     }
     ObjectNode unprotect = Json.object();
     unprotect.putObject("metadata").putNull("finalizers");
@@ -102,7 +102,7 @@ public final class Faults implements AutoCloseable {
     ObjectNode found =
         client
             .get("/api/v1/namespaces/" + namespace + "/pods/" + pod)
-            .orElseThrow(() -> new IOException("no Pod " + pod + " in " + namespace));
+            .orElseThrow(() -> new IOException("Pod " + pod + " not found in namespace " + namespace));
     var pids = new ArrayList<Long>();
     for (JsonNode container : Json.items(found, "status", "containerStatuses")) {
       String id = Json.text(container, "containerID");
@@ -111,7 +111,7 @@ public final class Faults implements AutoCloseable {
       }
     }
     if (pids.isEmpty()) {
-      throw new IOException("no process of Pod " + pod + " runs");
+      throw new IOException("Pod " + pod + " has no running process");
     }
     return pids;
   }

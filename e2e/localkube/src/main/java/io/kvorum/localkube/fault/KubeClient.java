@@ -35,7 +35,7 @@ final class KubeClient implements AutoCloseable {
 
   KubeClient(Path kubeconfig) throws IOException {
     if (!Files.exists(kubeconfig)) {
-      throw new IOException(kubeconfig + " does not exist: ./kvorum up makes it");
+      throw new IOException(kubeconfig + " does not exist; run ./kvorum up first");
     }
     JsonNode config = Yaml.documents(Files.readAllBytes(kubeconfig)).getFirst();
     JsonNode cluster = config.path("clusters").path(0).path("cluster");
@@ -63,7 +63,7 @@ final class KubeClient implements AutoCloseable {
       context.init(null, managers.getTrustManagers(), null);
       return context;
     } catch (GeneralSecurityException e) {
-      throw new IOException("the kubeconfig's certificate can't be used", e);
+      throw new IOException("the kubeconfig's certificate is invalid", e);
     }
   }
 
@@ -98,7 +98,7 @@ final class KubeClient implements AutoCloseable {
     try {
       return http.send(request.build(), BodyHandlers.ofByteArray());
     } catch (IOException e) {
-      throw new IOException("no answer from " + server + ": is ./kvorum up running?", e);
+      throw new IOException("cannot reach " + server + "; is ./kvorum up running?", e);
     }
   }
 

@@ -107,7 +107,7 @@ final class HostsFile {
       channel.truncate(length);
       written = text;
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot write the names of Pods to " + file, e);
+      throw new UncheckedIOException("cannot write the hosts file " + file, e);
     }
   }
 }

@@ -132,7 +132,7 @@ final class PodWorker {
         more = turn();
       } catch (RuntimeException e) {
         // The API may be in the middle of a change that the next turn sees complete.
-        LOG.warn("Pod {}/{} will be tried again", namespace, name, e);
+        LOG.warn("cannot sync Pod {}/{}, will retry", namespace, name, e);
         await(RETRY);
       }
     }
@@ -287,7 +287,7 @@ final class PodWorker {
       refuse(
           run,
           "ImagePullBackOff",
-          "this machine has no image " + image + "; it has " + site.images().known());
+          "the local Kubernetes has no image " + image + "; supported images: " + site.images().known());
       return IDLE_LOOK;
     }
     try {

@@ -138,7 +138,7 @@ record Probe(
       }
       return process.exitValue() == 0
           ? Optional.empty()
-          : Optional.of("exec probe ended with " + process.exitValue());
+          : Optional.of("exec probe exited with code " + process.exitValue());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return Optional.of("exec probe interrupted");

@@ -49,7 +49,7 @@ public final class Processes implements AutoCloseable {
     try {
       Files.createDirectories(pids);
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot make " + pids, e);
+      throw new UncheckedIOException("cannot create " + pids, e);
     }
   }
 
@@ -110,8 +110,8 @@ public final class Processes implements AutoCloseable {
       mayMount = trial.onExit().join().exitValue() == 0;
       if (!mayMount) {
         LOG.warn(
-            "this machine gives no process mounts of its own: programs that are not Kvorum's do not"
-                + " find the cluster's names");
+            "mount namespaces are not available: programs other than Kvorum's cannot resolve the"
+                + " names of Pods and Services");
       }
     }
     return mayMount;
@@ -153,7 +153,7 @@ public final class Processes implements AutoCloseable {
           try {
             process.onExit().get(KILL_PATIENCE_SECONDS, TimeUnit.SECONDS);
           } catch (Exception e) {
-            throw new IllegalStateException("process " + pid + " does not die", e);
+            throw new IllegalStateException("process " + pid + " did not exit after SIGKILL", e);
           }
           return true;
         })

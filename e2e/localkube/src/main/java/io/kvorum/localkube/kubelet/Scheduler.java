@@ -62,9 +62,7 @@ final class Scheduler {
         .<Choice>map(Node::new)
         .orElseGet(() ->
             new Unschedulable(
-                "0/%d nodes are available: none is ready, fits the node selector and has the"
-                        .formatted(nodes.size())
-                    + " Pod's volumes"));
+                "0/" + nodes.size() + " nodes are available: no ready node matches the Pod's node selector and volumes"));
   }
 
   private static boolean accepts(ObjectNode node) {

@@ -91,7 +91,7 @@ final class Volumes {
         fill(own, Json.at(source, "secret"), "secrets", "name", place);
       }
     } else if (!Json.has(volume, "emptyDir")) {
-      throw new ContainerCommand.Missing("volume " + name + " is of a kind not supported here");
+      throw new ContainerCommand.Missing("volume " + name + " has an unsupported type");
     }
     return own;
   }
@@ -134,7 +134,7 @@ final class Volumes {
     try {
       return Files.createDirectories(folder);
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot make the volume folder " + folder, e);
+      throw new UncheckedIOException("cannot create the volume directory " + folder, e);
     }
   }
 

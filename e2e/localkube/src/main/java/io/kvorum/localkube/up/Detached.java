@@ -48,16 +48,16 @@ final class Detached {
       if (done) {
         boolean available = Files.readString(ready).equals("yes");
         out.println(
-            "It runs in the background as process " + child.pid() + "; './kvorum down' stops it.");
+            "Running in the background (PID " + child.pid() + "). Stop it with './kvorum down'.");
         out.flush();
         return available ? 0 : 1;
       }
       if (ended) {
-        err.println("kvorum: it ended with exit code " + child.exitValue() + "; see " + log);
+        err.println("kvorum: the background process exited with code " + child.exitValue() + "; see " + log);
         return 1;
       }
     }
-    err.println("kvorum: it does not become ready; see " + log + ", './kvorum down' stops it");
+    err.println("kvorum: timed out while starting; see " + log + ", and stop it with './kvorum down'");
     return 1;
   }
 

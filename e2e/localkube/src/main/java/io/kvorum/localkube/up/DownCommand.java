@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
 /// `./kvorum down`
 @Command(
     name = "down",
-    description = "Stop what 'up' started; the data stays for the next 'up'.",
+    description = "Stop the local Kubernetes. Its data is kept for the next 'up'.",
     mixinStandardHelpOptions = true,
     sortOptions = false)
 public final class DownCommand implements Callable<Integer> {
@@ -32,7 +32,7 @@ public final class DownCommand implements Callable<Integer> {
 
   @Mixin private StateOption state = new StateOption();
 
-  @Option(names = "--purge", description = "Remove the state folder with all data, too.")
+  @Option(names = "--purge", description = "Also delete the state directory and all data.")
   private boolean purge;
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -42,13 +42,13 @@ public final class DownCommand implements Callable<Integer> {
     PrintWriter out = spec.commandLine().getOut();
     StateDir folder = state.folder();
     if (!Files.isDirectory(folder.root())) {
-      out.println(folder.root() + " does not exist: nothing to stop.");
+      out.println(folder.root() + " does not exist; nothing to stop.");
       return 0;
     }
     if (!folder.isOurs()) {
       spec.commandLine()
           .getErr()
-          .println("kvorum: " + folder.root() + " is no state folder of 'up': left untouched");
+          .println("kvorum: " + folder.root() + " was not created by 'up'; nothing was changed");
       return 1;
     }
     OptionalLong holder = FolderLock.holder(folder.pid());
@@ -56,12 +56,12 @@ public final class DownCommand implements Callable<Integer> {
       if (!stop(holder.getAsLong())) {
         spec.commandLine()
             .getErr()
-            .println("kvorum: process " + holder.getAsLong() + " does not stop");
+            .println("kvorum: process " + holder.getAsLong() + " did not stop");
         return 1;
       }
       out.println("Stopped process " + holder.getAsLong() + " and all its Pods.");
     } else {
-      out.println("Nothing runs in " + folder.root() + ".");
+      out.println("Nothing is running in " + folder.root() + ".");
     }
     try (var left = new Processes(folder.root())) {
       left.killOrphans();
@@ -69,10 +69,10 @@ public final class DownCommand implements Callable<Integer> {
     if (purge) {
       out.println(
           folder.remove()
-              ? "Removed " + folder.root() + "."
-              : "Removed what 'up' kept in "
+              ? "Deleted " + folder.root() + "."
+              : "Deleted the data of 'up' in "
                   + folder.root()
-                  + "; the members of './kvorum local' are left.");
+                  + "; the data of './kvorum local' was kept.");
     }
     return 0;
   }

@@ -25,10 +25,10 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "up",
     description = {
-      "Start a Kubernetes for this machine with the operator and a cluster of 3 members.",
+      "Start a local Kubernetes with the operator and a 3-member cluster.",
       "",
-      "Everything is kept in one folder: kubeconfig, logs, volumes, pids. The next 'up' goes on"
-          + " where this one ended. Ctrl-C stops every process and keeps the data.",
+      "The kubeconfig, logs and volumes are in the state directory. Ctrl-C stops all processes"
+          + " and keeps the data. The next 'up' resumes from there.",
       ""
     },
     mixinStandardHelpOptions = true,
@@ -42,23 +42,23 @@ public final class UpCommand implements Callable<Integer> {
   @Option(
       names = "--port",
       defaultValue = "" + DEFAULT_PORT,
-      description = "The API's port on 127.0.0.1; 0 picks a free one (default: ${DEFAULT-VALUE}).")
+      description = "API server port on 127.0.0.1; 0 picks a free one (default: ${DEFAULT-VALUE}).")
   private int port = DEFAULT_PORT;
 
   @Option(
       names = "--detach",
-      description = "Return once everything runs; './kvorum down' stops it.")
+      description = "Run in the background and return when ready. Stop it with './kvorum down'.")
   private boolean detach;
 
   @Option(
       names = "--no-sample",
-      description = "Start with the operator alone, without the sample cluster.")
+      description = "Install the operator, but not the sample cluster.")
   private boolean noSample;
 
   @Option(
       names = "--nodes",
       defaultValue = "5",
-      description = "How many nodes there are to spread Pods over (default: ${DEFAULT-VALUE}).")
+      description = "Number of Kubernetes nodes (default: ${DEFAULT-VALUE}).")
   private int nodes = 5;
 
   @Option(
@@ -75,11 +75,11 @@ public final class UpCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     PrintWriter err = spec.commandLine().getErr();
     if (port < 0 || port > 65_535) {
-      err.println("kvorum: --port " + port + ": a port is a number from 0 to 65535");
+      err.println("kvorum: --port " + port + ": must be between 0 and 65535");
       return 2;
     }
     if (nodes < 1 || nodes > 100) {
-      err.println("kvorum: --nodes " + nodes + ": between 1 and 100 nodes are possible");
+      err.println("kvorum: --nodes " + nodes + ": must be between 1 and 100");
       return 2;
     }
     StateDir folder = state.folder();
@@ -104,7 +104,7 @@ public final class UpCommand implements Callable<Integer> {
                 + folder.root()
                 + " is in use by process "
                 + pid
-                + "; './kvorum down' stops it, --state-dir names another folder");
+                + "; stop it with './kvorum down', or choose another --state-dir");
     return 1;
   }
 
@@ -132,7 +132,7 @@ public final class UpCommand implements Callable<Integer> {
     } catch (BindException e) {
       spec.commandLine()
           .getErr()
-          .println("kvorum: port " + port + " is in use; --port 0 picks a free one");
+          .println("kvorum: port " + port + " is in use; use --port 0 to pick a free one");
       return 1;
     }
     var stopped = new CountDownLatch(1);
@@ -153,9 +153,9 @@ public final class UpCommand implements Callable<Integer> {
   private void serve(LocalKube kubernetes, Path root) throws IOException, InterruptedException {
     var installation = new Installation(kubernetes, root);
     var progress = new StartupProgress(kubernetes, installation, out());
-    progress.say("the API answers at " + kubernetes.url());
+    progress.say("the API server is listening on " + kubernetes.url());
     installation.operator();
-    progress.say("operator and custom resources are installed");
+    progress.say("installed the operator and its CRDs");
     if (!noSample) {
       installation.sampleOnce();
     }
@@ -168,12 +168,10 @@ public final class UpCommand implements Callable<Integer> {
                     && installation.clusters().stream().allMatch(installation::settled));
     if (!ready) {
       progress.say(
-          "not everything is available after "
-              + waitSeconds
-              + " s; it goes on trying. 'kubectl describe kvc' and 'kubectl get events' tell why");
+          "not ready after " + waitSeconds + " s, still trying; see 'kubectl describe kvc' and 'kubectl get events'");
     }
     out().println(NextSteps.text(installation, kubernetes.kubeconfig(), "./kvorum"));
-    out().println(Detached.isChild() ? "" : "Ctrl-C stops it all; the data stays.");
+    out().println(Detached.isChild() ? "" : "Press Ctrl-C to stop. The data is kept.");
     out().flush();
     Files.writeString(kubernetes.folder().server("ready"), ready ? "yes" : "no");
   }

@@ -1,4 +1,4 @@
-/// The documents say what is so.
+/// Checks the documentation against the code, and reads its table of differences from etcd.
 @NullMarked
 package io.kvorum.suite.docs;
 

@@ -1,4 +1,4 @@
-/// Clients that record what they did, and the judge of their history.
+/// Clients that record their operations, and the checkers of the recorded history.
 @NullMarked
 package io.kvorum.suite.history;
 

@@ -1,4 +1,4 @@
-/// Clients that mean no good, or don't know what they do.
+/// Members under malicious or broken clients.
 @NullMarked
 package io.kvorum.suite.hostile;
 

@@ -1,4 +1,4 @@
-/// What Kubernetes' API server asks of its store, shape by shape.
+/// The requests that Kubernetes' API server sends to its store.
 @NullMarked
 package io.kvorum.suite.kube;
 

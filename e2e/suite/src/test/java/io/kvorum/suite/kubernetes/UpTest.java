@@ -48,7 +48,7 @@ final class UpTest {
   /// ends all of it.
   private static void interrupted(LocalKubernetes kubernetes, List<Long> left) {
     try (Program up = kubernetes.up().start()) {
-      up.awaitLine("Ctrl-C stops it all", BOUND);
+      up.awaitLine("Press Ctrl-C to stop", BOUND);
       assertThat(kubernetes.processes()).doesNotContainAnyElementsOf(left);
       kubernetes.awaitSettled("demo", 3, BOUND);
       assertIsThere(kubernetes);

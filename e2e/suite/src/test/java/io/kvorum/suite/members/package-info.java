@@ -1,4 +1,4 @@
-/// Members as processes started by hand: what a person with three shells would do and see.
+/// Clusters of member processes without Kubernetes, tested with etcdctl and other clients.
 @NullMarked
 package io.kvorum.suite.members;
 

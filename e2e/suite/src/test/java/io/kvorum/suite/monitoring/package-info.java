@@ -1,4 +1,4 @@
-/// The chart's alerts and dashboards, and a real Prometheus that judges them.
+/// The chart's alerts and dashboards, and a real Prometheus that evaluates them.
 @NullMarked
 package io.kvorum.suite.monitoring;
 

@@ -120,7 +120,7 @@ final class DebianPackageTest {
       Program.Result result =
           Program.command("script", "-qec", purge, "/dev/null")
               .run((answer + "\n").getBytes(StandardCharsets.UTF_8), BOUND);
-      assertThat(result.output()).contains("Remove the data of all members in");
+      assertThat(result.output()).contains("Permanently delete the data of all members in");
       assertThat(Files.exists(data)).isEqualTo(answer.equals("no"));
     }
   }

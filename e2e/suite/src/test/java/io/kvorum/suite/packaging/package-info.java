@@ -1,4 +1,4 @@
-/// What is installed on machines.
+/// The Debian package, the container images and the release checks.
 @NullMarked
 package io.kvorum.suite.packaging;
 

@@ -1,4 +1,4 @@
-/// API v2 beside etcd's own.
+/// Compares API v2 with etcd's.
 @NullMarked
 package io.kvorum.suite.v2;
 

@@ -1,4 +1,4 @@
-/// What tutorials have their readers type, in their order.
+/// Runs the commands of etcd tutorials, step by step.
 @NullMarked
 package io.kvorum.suite.walkthroughs;
 

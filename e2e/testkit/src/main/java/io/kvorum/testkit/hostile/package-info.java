@@ -1,4 +1,4 @@
-/// A client that means no good: what it sends, and the program that sends it.
+/// A malicious client that sends malformed and abusive traffic.
 @NullMarked
 package io.kvorum.testkit.hostile;
 
