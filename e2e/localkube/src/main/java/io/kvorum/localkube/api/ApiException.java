@@ -1,5 +1,7 @@
 package io.kvorum.localkube.api;
 
+import io.kvorum.localkube.patch.ManagedFields.Conflict;
+
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
@@ -91,20 +93,20 @@ public final class ApiException extends RuntimeException {
   }
 
   /// A conflict with the owners of fields; each cause names one field.
-  public static ApiException applyConflict(List<String[]> messageAndField) {
+  public static ApiException applyConflict(List<Conflict> conflicts) {
     ObjectNode details = Json.object();
     ArrayNode causes = details.putArray("causes");
-    for (String[] each : messageAndField) {
+    for (Conflict each : conflicts) {
       causes
           .addObject()
           .put("reason", "FieldManagerConflict")
-          .put("message", each[0])
-          .put("field", each[1]);
+          .put("message", each.message())
+          .put("field", each.field());
     }
-    int count = messageAndField.size();
+    int count = conflicts.size();
     String list =
-        messageAndField.stream()
-            .map(each -> each[0] + ": " + each[1])
+        conflicts.stream()
+            .map(each -> each.message() + ": " + each.field())
             .collect(Collectors.joining("\n- ", count == 1 ? "" : "\n- ", ""));
     String head = "Apply failed with " + count + " conflict" + (count == 1 ? ": " : "s:");
     return new ApiException(409, "Conflict", head + list, details);
@@ -167,12 +169,7 @@ public final class ApiException extends RuntimeException {
   }
 
   public static ApiException invalid(ResourceType type, String name, List<FieldError> errors) {
-    ObjectNode details = Json.object();
-    details.put("name", name);
-    if (!type.group().isEmpty()) {
-      details.put("group", type.group());
-    }
-    details.put("kind", type.kind());
+ObjectNode details = details(type, name).put("kind", type.kind());
     ArrayNode causes = details.putArray("causes");
     for (FieldError error : errors) {
       causes

@@ -3,225 +3,109 @@ package io.kvorum.localkube.api;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.schema.BuiltinTypes;
 import io.kvorum.localkube.schema.Schema;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
-/// Kubernetes' own resources that are served here.
+/// The built-in Kubernetes resources that this server supports.
 final class BuiltinResources {
 
-  private final List<ResourceType> types = new ArrayList<>();
+  /// One resource a row, in the order of discovery: apiVersion, kind, plural, scope, and lists of
+  /// short names, categories, subresources, selectable fields and verbs. An indented line continues
+  /// the row. `policy/v1beta1` is for kubectl 1.20.
+  private static final String TABLE =
+      """
+      v1 Namespace namespaces cluster short=ns sub=status,finalize
+      v1 Node nodes cluster short=no sub=status fields=spec.unschedulable
+      v1 PersistentVolume persistentvolumes cluster short=pv sub=status
+      v1 Pod pods namespaced short=po categories=all
+        sub=status,log,eviction,binding,exec,attach,portforward,ephemeralcontainers
+        fields=spec.nodeName,spec.restartPolicy,spec.schedulerName,spec.serviceAccountName
+        fields=spec.hostNetwork,status.phase,status.podIP,status.nominatedNodeName
+      v1 Service services namespaced short=svc categories=all sub=status
+        fields=spec.clusterIP,spec.type
+      v1 PersistentVolumeClaim persistentvolumeclaims namespaced short=pvc sub=status
+      v1 ResourceQuota resourcequotas namespaced short=quota sub=status
+      v1 ConfigMap configmaps namespaced short=cm
+      v1 Secret secrets namespaced fields=type
+      v1 ServiceAccount serviceaccounts namespaced short=sa sub=token
+      v1 Endpoints endpoints namespaced short=ep
+      v1 Event events namespaced short=ev
+        fields=involvedObject.kind,involvedObject.namespace,involvedObject.name,involvedObject.uid
+        fields=involvedObject.apiVersion,involvedObject.resourceVersion,involvedObject.fieldPath
+        fields=reason,reportingComponent,source,type
+      apps/v1 Deployment deployments namespaced short=deploy categories=all sub=status,scale
+      apps/v1 ReplicaSet replicasets namespaced short=rs categories=all sub=status,scale
+      policy/v1 PodDisruptionBudget poddisruptionbudgets namespaced short=pdb sub=status
+      policy/v1beta1 PodDisruptionBudget poddisruptionbudgets namespaced short=pdb sub=status
+      coordination.k8s.io/v1 Lease leases namespaced
+      discovery.k8s.io/v1 EndpointSlice endpointslices namespaced
+      events.k8s.io/v1 Event events namespaced short=ev
+      rbac.authorization.k8s.io/v1 ClusterRole clusterroles cluster
+      rbac.authorization.k8s.io/v1 ClusterRoleBinding clusterrolebindings cluster
+      rbac.authorization.k8s.io/v1 Role roles namespaced
+      rbac.authorization.k8s.io/v1 RoleBinding rolebindings namespaced
+      authorization.k8s.io/v1 SelfSubjectAccessReview selfsubjectaccessreviews cluster verbs=create
+      authorization.k8s.io/v1 SelfSubjectRulesReview selfsubjectrulesreviews cluster verbs=create
+      authorization.k8s.io/v1 SubjectAccessReview subjectaccessreviews cluster verbs=create
+      authentication.k8s.io/v1 TokenReview tokenreviews cluster verbs=create
+      authentication.k8s.io/v1 SelfSubjectReview selfsubjectreviews cluster verbs=create
+      storage.k8s.io/v1 StorageClass storageclasses cluster short=sc
+      scheduling.k8s.io/v1 PriorityClass priorityclasses cluster short=pc
+      networking.k8s.io/v1 NetworkPolicy networkpolicies namespaced short=netpol
+      apiextensions.k8s.io/v1 CustomResourceDefinition customresourcedefinitions cluster
+        short=crd,crds categories=api-extensions sub=status
+      """;
 
-  private BuiltinResources() {
-    core();
-    workloads();
-    access();
-    rest();
-  }
+  private BuiltinResources() {}
 
   static List<ResourceType> all() {
-    return List.copyOf(new BuiltinResources().types);
+    return TABLE.replace("\n  ", " ").lines().map(BuiltinResources::parse).toList();
   }
 
-  private void core() {
-    cluster("", "Namespace", "namespaces", "ns").sub("status", "finalize").add();
-    cluster("", "Node", "nodes", "no").sub("status").fields("spec.unschedulable").add();
-    cluster("", "PersistentVolume", "persistentvolumes", "pv").sub("status").add();
-    namespaced("", "Pod", "pods", "po")
-        .in("all")
-        .sub(
-            "status",
-            "log",
-            "eviction",
-            "binding",
-            "exec",
-            "attach",
-            "portforward",
-            "ephemeralcontainers")
-        .fields(
-            "spec.nodeName",
-            "spec.restartPolicy",
-            "spec.schedulerName",
-            "spec.serviceAccountName",
-            "spec.hostNetwork",
-            "status.phase",
-            "status.podIP",
-            "status.nominatedNodeName")
-        .add();
-    namespaced("", "Service", "services", "svc")
-        .in("all")
-        .sub("status")
-        .fields("spec.clusterIP", "spec.type")
-        .add();
-    namespaced("", "PersistentVolumeClaim", "persistentvolumeclaims", "pvc").sub("status").add();
-    namespaced("", "ResourceQuota", "resourcequotas", "quota").sub("status").add();
-    namespaced("", "ConfigMap", "configmaps", "cm").add();
-    namespaced("", "Secret", "secrets").fields("type").add();
-    namespaced("", "ServiceAccount", "serviceaccounts", "sa").sub("token").add();
-    namespaced("", "Endpoints", "endpoints", "ep").add();
-    namespaced("", "Event", "events", "ev")
-        .fields(
-            "involvedObject.kind",
-            "involvedObject.namespace",
-            "involvedObject.name",
-            "involvedObject.uid",
-            "involvedObject.apiVersion",
-            "involvedObject.resourceVersion",
-            "involvedObject.fieldPath",
-            "reason",
-            "reportingComponent",
-            "source",
-            "type")
-        .add();
+  private static ResourceType parse(String row) {
+    List<String> words = List.of(row.split(" ", -1));
+    Map<String, List<String>> lists = new HashMap<>();
+    for (String word : words.subList(4, words.size())) {
+      String[] pair = word.split("=", 2);
+      lists.merge(
+          pair[0],
+          List.of(pair[1].split(",", -1)),
+          (first, more) -> Stream.concat(first.stream(), more.stream()).toList());
+    }
+    String apiVersion = words.get(0);
+    int slash = apiVersion.indexOf('/');
+    String group = slash < 0 ? "" : apiVersion.substring(0, slash);
+    String kind = words.get(1);
+    return new ResourceType(
+        group,
+        apiVersion.substring(slash + 1),
+        new ResourceType.Names(
+            kind,
+            words.get(2),
+            Json.lower(kind),
+            lists.getOrDefault("short", List.of()),
+            lists.getOrDefault("categories", List.of())),
+        words.get(3).equals("namespaced"),
+        schema(group, kind),
+        Set.copyOf(lists.getOrDefault("sub", List.of())),
+        Set.copyOf(lists.getOrDefault("verbs", List.copyOf(ResourceType.ALL_VERBS))),
+        lists.getOrDefault("fields", List.of()),
+        null);
   }
 
-  private void workloads() {
-    namespaced("apps", "Deployment", "deployments", "deploy")
-        .in("all")
-        .sub("status", "scale")
-        .add();
-    namespaced("apps", "ReplicaSet", "replicasets", "rs").in("all").sub("status", "scale").add();
-    namespaced("policy", "PodDisruptionBudget", "poddisruptionbudgets", "pdb").sub("status").add();
-    policyBeta();
-    namespaced("coordination.k8s.io", "Lease", "leases").add();
-    namespaced("discovery.k8s.io", "EndpointSlice", "endpointslices").add();
-    namespaced("events.k8s.io", "Event", "events", "ev").add();
-  }
-
-  /// An older name of the same objects, which kubectl 1.20 asks for.
-  private void policyBeta() {
-    ResourceType current = types.getLast();
-    types.add(
-        new ResourceType(
-            current.group(),
-            "v1beta1",
-            current.names(),
-            true,
-            current.schema(),
-            current.subresources(),
-            current.verbs(),
-            current.selectable(),
-            null));
-  }
-
-  private void access() {
-    String rbac = "rbac.authorization.k8s.io";
-    cluster(rbac, "ClusterRole", "clusterroles").add();
-    cluster(rbac, "ClusterRoleBinding", "clusterrolebindings").add();
-    namespaced(rbac, "Role", "roles").add();
-    namespaced(rbac, "RoleBinding", "rolebindings").add();
-    String authorization = "authorization.k8s.io";
-    review(authorization, "SelfSubjectAccessReview", "selfsubjectaccessreviews");
-    review(authorization, "SelfSubjectRulesReview", "selfsubjectrulesreviews");
-    review(authorization, "SubjectAccessReview", "subjectaccessreviews");
-    String authentication = "authentication.k8s.io";
-    review(authentication, "TokenReview", "tokenreviews");
-    review(authentication, "SelfSubjectReview", "selfsubjectreviews");
-  }
-
-  private void rest() {
-    cluster("storage.k8s.io", "StorageClass", "storageclasses", "sc").add();
-    cluster("scheduling.k8s.io", "PriorityClass", "priorityclasses", "pc").add();
-    namespaced("networking.k8s.io", "NetworkPolicy", "networkpolicies", "netpol").add();
-    new Builder(
-            "apiextensions.k8s.io",
-            "CustomResourceDefinition",
-            "customresourcedefinitions",
-            false,
-            List.of("crd", "crds"),
-            definitionSchema())
-        .in("api-extensions")
-        .sub("status")
-        .add();
-  }
-
-  /// A definition's own schema stays open: what stands in it is judged when it is compiled.
-  private static Schema definitionSchema() {
+  private static Schema schema(String group, String kind) {
+    if (!kind.equals("CustomResourceDefinition")) {
+      return BuiltinTypes.type((group.isEmpty() ? "core" : group.split("\\.", 2)[0]) + ".v1." + kind);
+    }
+    // The spec of a CRD is left open here. CrdRules validates it.
     return Schema.ANYTHING
         .withField("apiVersion", BuiltinTypes.text())
         .withField("kind", BuiltinTypes.text())
         .withField("metadata", BuiltinTypes.type("meta.v1.ObjectMeta"))
         .withField("spec", Schema.ANYTHING)
         .withField("status", Schema.ANYTHING);
-  }
-
-  private void review(String group, String kind, String plural) {
-    cluster(group, kind, plural).verbs("create").add();
-  }
-
-  private Builder cluster(String group, String kind, String plural, String... shortNames) {
-    return new Builder(group, kind, plural, false, List.of(shortNames), schema(group, kind));
-  }
-
-  private Builder namespaced(String group, String kind, String plural, String... shortNames) {
-    return new Builder(group, kind, plural, true, List.of(shortNames), schema(group, kind));
-  }
-
-  private static Schema schema(String group, String kind) {
-    String first = group.isEmpty() ? "core" : group.split("\\.", 2)[0];
-    return BuiltinTypes.type(first + ".v1." + kind);
-  }
-
-  /// One entry in the making.
-  private final class Builder {
-    private final String group;
-    private final String kind;
-    private final String plural;
-    private final boolean namespaced;
-    private final List<String> shortNames;
-    private final Schema schema;
-    private List<String> categories = List.of();
-    private Set<String> subresources = Set.of();
-    private Set<String> verbs = ResourceType.ALL_VERBS;
-    private List<String> selectable = List.of();
-
-    Builder(
-        String group,
-        String kind,
-        String plural,
-        boolean namespaced,
-        List<String> shortNames,
-        Schema schema) {
-      this.group = group;
-      this.kind = kind;
-      this.plural = plural;
-      this.namespaced = namespaced;
-      this.shortNames = shortNames;
-      this.schema = schema;
-    }
-
-    Builder in(String... names) {
-      categories = List.of(names);
-      return this;
-    }
-
-    Builder sub(String... names) {
-      subresources = Set.of(names);
-      return this;
-    }
-
-    Builder verbs(String... names) {
-      verbs = Set.of(names);
-      return this;
-    }
-
-    Builder fields(String... paths) {
-      selectable = List.of(paths);
-      return this;
-    }
-
-    void add() {
-      types.add(
-          new ResourceType(
-              group,
-              "v1",
-              new ResourceType.Names(kind, plural, Json.lower(kind), shortNames, categories),
-              namespaced,
-              schema,
-              subresources,
-              verbs,
-              selectable,
-              null));
-    }
   }
 }

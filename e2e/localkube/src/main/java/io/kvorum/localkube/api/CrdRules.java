@@ -35,18 +35,9 @@ final class CrdRules implements KindRules {
   /// Compiled rules by the text of their schema, so that a restart of nothing recompiles nothing.
   private final Map<ObjectNode, Optional<CelRules>> compiled = new HashMap<>();
 
-  @Override
-  public void prepareCreate(ObjectNode definition) {
-    accept(definition);
-  }
-
-  @Override
-  public void prepareUpdate(ObjectNode definition, ObjectNode before) {
-    accept(definition);
-  }
-
   /// Fills in names and says that the definition is established: that happens at once here.
-  private static void accept(ObjectNode definition) {
+  @Override
+public void prepare(ObjectNode definition) {
     ObjectNode names = Json.with(definition, "spec", "names");
     String kind = Json.text(names, "kind");
     if (!names.has("singular")) {

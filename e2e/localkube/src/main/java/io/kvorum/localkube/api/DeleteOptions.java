@@ -25,9 +25,7 @@ public record DeleteOptions(
     ORPHAN
   }
 
-  /// Deletes at the object's own pace, dependents behind it.
-  public static final DeleteOptions PLAIN =
-      new DeleteOptions(null, Propagation.BACKGROUND, "", "", false);
+  
 
   /// Deletes without waiting, and only this very object.
   public static DeleteOptions now(String uid) {

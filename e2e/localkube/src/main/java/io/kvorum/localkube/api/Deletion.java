@@ -35,9 +35,10 @@ final class Deletion {
           store
               .get(target.key())
               .orElseThrow(() -> ApiException.notFound(target.type(), target.name()));
-      checkPreconditions(live, target, options);
+      target.checkPrecondition("UID", options.uid(), live.uid());
+      target.checkPrecondition("ResourceVersion", options.resourceVersion(), Long.toString(live.version()));
       ObjectNode marked = marked(live.object().deepCopy(), target, options);
-      boolean gone = Finality.finished(marked);
+      boolean gone = isComplete(marked);
       if (options.dryRun() || (!gone && Json.same(marked, live.object()))) {
         return new Result(marked, false);
       }
@@ -54,25 +55,13 @@ final class Deletion {
         target.type(), target.name(), "the object changes faster than it can be deleted");
   }
 
-  private static void checkPreconditions(StoredObject live, ObjectRef target, DeleteOptions options) {
-    String why = "";
-    if (!options.uid().isEmpty() && !options.uid().equals(live.uid())) {
-      why =
-          "Precondition failed: UID in precondition: "
-              + options.uid()
-              + ", UID in object meta: "
-              + live.uid();
-    } else if (!options.resourceVersion().isEmpty()
-        && !options.resourceVersion().equals(Long.toString(live.version()))) {
-      why =
-          "Precondition failed: ResourceVersion in precondition: "
-              + options.resourceVersion()
-              + ", ResourceVersion in object meta: "
-              + live.version();
-    }
-    if (!why.isEmpty()) {
-      throw ApiException.conflict(target.type(), target.name(), why);
-    }
+  /// Whether a deleted object has no finalizer and no grace period left, and can be removed.
+  static boolean isComplete(ObjectNode object) {
+    boolean namespace = Json.text(object, "kind").equals("Namespace");
+    return Json.has(object, "metadata", "deletionTimestamp")
+        && Json.texts(object, "metadata", "finalizers").isEmpty()
+        && (!namespace || Json.texts(object, "spec", "finalizers").isEmpty())
+        && Json.number(object, 0, "metadata", "deletionGracePeriodSeconds") == 0;
   }
 
   /// The object with its deletion requested.
@@ -115,19 +104,13 @@ final class Deletion {
   private static void finalizers(ObjectNode metadata, ObjectRef target, DeleteOptions options) {
     switch (options.propagation()) {
       case BACKGROUND -> {}
-      case FOREGROUND -> add(metadata, "foregroundDeletion");
-      case ORPHAN -> add(metadata, "orphan");
+      case FOREGROUND -> Metadata.addFinalizer(metadata, "foregroundDeletion");
+      case ORPHAN -> Metadata.addFinalizer(metadata, "orphan");
     }
     if (target.type().qualified().equals("customresourcedefinitions.apiextensions.k8s.io")) {
-      add(metadata, "customresourcecleanup.apiextensions.k8s.io");
+      Metadata.addFinalizer(metadata, "customresourcecleanup.apiextensions.k8s.io");
     }
   }
 
-  private static void add(ObjectNode metadata, String finalizer) {
-    List<String> present = Json.texts(metadata, "finalizers");
-    if (!present.contains(finalizer)) {
-      ArrayNode list = Json.withArray(metadata, "finalizers");
-      list.add(finalizer);
-    }
-  }
+  
 }

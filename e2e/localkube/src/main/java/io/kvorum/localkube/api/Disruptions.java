@@ -22,7 +22,7 @@ public final class Disruptions {
     String namespace = Json.text(pod, "metadata", "namespace");
     for (ObjectNode each : api.all(api.type("poddisruptionbudgets.policy"), namespace)) {
       boolean covers = Selector.ofObject(each.path("spec").path("selector")).selects(pod);
-      if (covers && !(tolerates(each) && !ready(pod)) && budget(each).allowed() <= 0) {
+      if (covers && !(tolerates(each) && !Json.condition(pod, "Ready")) && budget(each).allowed() <= 0) {
         throw ApiException.tooManyRequests(
             "Cannot evict pod as it would violate the pod's disruption budget "
                 + Json.text(each, "metadata", "name")
@@ -44,7 +44,7 @@ public final class Disruptions {
     long expected = pods.size();
     long healthy =
         pods.stream()
-            .filter(pod -> ready(pod) && !Json.has(pod, "metadata", "deletionTimestamp"))
+            .filter(pod -> Json.condition(pod, "Ready") && !Json.has(pod, "metadata", "deletionTimestamp"))
             .count();
     JsonNode most = Json.at(budget, "spec", "maxUnavailable");
     long desired =
@@ -62,9 +62,5 @@ public final class Disruptions {
         : Long.parseLong(text);
   }
 
-  public static boolean ready(JsonNode pod) {
-    return Json.items(pod, "status", "conditions").stream()
-        .anyMatch(each ->
-            Json.text(each, "type").equals("Ready") && Json.text(each, "status").equals("True"));
-  }
+  
 }

@@ -11,16 +11,23 @@ interface KindRules {
   /// A kind without rules of its own.
   KindRules NONE = new KindRules() {};
 
-  default void prepareCreate(ObjectNode object) {}
+  /// Sets the fields that a create and an update both set.
+  default void prepare(ObjectNode object) {}
 
-  default void prepareUpdate(ObjectNode object, ObjectNode before) {}
+  default void prepareCreate(ObjectNode object) {
+    prepare(object);
+  }
 
-  /// Mistakes of a new object.
+  default void prepareUpdate(ObjectNode object, ObjectNode before) {
+    prepare(object);
+  }
+
+  /// Validates an object.
   default List<FieldError> check(ObjectNode object) {
     return List.of();
   }
 
-  /// Mistakes of a change, beyond those of the object itself.
+  /// Validates a change, in addition to `check`.
   default List<FieldError> checkUpdate(ObjectNode object, ObjectNode before) {
     return List.of();
   }

@@ -79,7 +79,13 @@ final class Metadata {
     return suffix.toString();
   }
 
-  /// Restores what a client can't change.
+  static void addFinalizer(ObjectNode metadata, String finalizer) {
+    if (!Json.texts(metadata, "finalizers").contains(finalizer)) {
+      Json.withArray(metadata, "finalizers").add(finalizer);
+    }
+  }
+
+  /// Restores the fields that a client cannot change.
   static void prepareUpdate(ObjectNode object, ObjectNode before) {
     ObjectNode metadata = Json.with(object, "metadata");
     JsonNode old = before.path("metadata");

@@ -12,8 +12,7 @@ import java.util.regex.Pattern;
 /// Which objects a request is about: requirements on labels and on fields, all of which must hold.
 public final class Selector {
 
-  /// Selects everything.
-  public static final Selector ALL = new Selector(List.of(), List.of());
+  
 
   private static final Pattern SET_BASED =
       Pattern.compile("([^\\s!=]+)\\s+(in|notin)\\s*\\(([^)]*)\\)");
@@ -49,12 +48,9 @@ public final class Selector {
         split(labels).stream().map(Selector::requirement).toList(), fieldRequirements);
   }
 
-  /// The selector of a LabelSelector object; one that is absent selects nothing.
+  /// The selector of a LabelSelector object.
   public static Selector ofObject(JsonNode labelSelector) {
-    var labels = new ArrayList<Requirement>();
-    for (Map.Entry<String, JsonNode> each : Json.fields(labelSelector, "matchLabels")) {
-      labels.add(new Requirement(each.getKey(), false, false, List.of(each.getValue().asText())));
-    }
+    var labels = new ArrayList<>(ofLabels(labelSelector.path("matchLabels")).labels);
     for (JsonNode each : Json.items(labelSelector, "matchExpressions")) {
       String operator = Json.text(each, "operator");
       labels.add(

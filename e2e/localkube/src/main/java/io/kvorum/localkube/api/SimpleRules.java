@@ -22,15 +22,11 @@ final class SimpleRules {
     public void prepareCreate(ObjectNode namespace) {
       Json.with(namespace, "spec").set("finalizers", Json.strings(List.of("kubernetes")));
       namespace.putObject("status").put("phase", "Active");
-      label(namespace);
-    }
+      prepare(namespace);
+}
 
-    @Override
-    public void prepareUpdate(ObjectNode namespace, ObjectNode before) {
-      label(namespace);
-    }
-
-    private static void label(ObjectNode namespace) {
+@Override
+public void prepare(ObjectNode namespace) {
       Json.with(namespace, "metadata", "labels")
           .put("kubernetes.io/metadata.name", Json.text(namespace, "metadata", "name"));
     }
@@ -39,16 +35,7 @@ final class SimpleRules {
   /// Secrets accept plain text and keep it encoded; secrets and maps can be frozen.
   static final class Data implements KindRules {
     @Override
-    public void prepareCreate(ObjectNode object) {
-      encode(object);
-    }
-
-    @Override
-    public void prepareUpdate(ObjectNode object, ObjectNode before) {
-      encode(object);
-    }
-
-    private static void encode(ObjectNode object) {
+public void prepare(ObjectNode object) {
       if (!Json.text(object, "kind").equals("Secret")) {
         return;
       }
@@ -99,16 +86,7 @@ final class SimpleRules {
     private static final String GROUP = "rbac.authorization.k8s.io";
 
     @Override
-    public void prepareCreate(ObjectNode binding) {
-      prepare(binding);
-    }
-
-    @Override
-    public void prepareUpdate(ObjectNode binding, ObjectNode before) {
-      prepare(binding);
-    }
-
-    private static void prepare(ObjectNode binding) {
+public void prepare(ObjectNode binding) {
       if (Json.text(binding, "roleRef", "apiGroup").isEmpty()) {
         Json.with(binding, "roleRef").put("apiGroup", GROUP);
       }

@@ -1,5 +1,7 @@
 package io.kvorum.localkube.api;
 
+import io.kvorum.localkube.store.ObjectKey;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
@@ -35,7 +37,7 @@ final class VolumeRules {
       if (!spec.has("storageClassName")) {
         defaultClass().ifPresent(name -> spec.put("storageClassName", name));
       }
-      protect(claim, "kubernetes.io/pvc-protection");
+      Metadata.addFinalizer(Json.with(claim, "metadata"), "kubernetes.io/pvc-protection");
       claim.putObject("status").put("phase", "Pending");
     }
 
@@ -90,10 +92,8 @@ final class VolumeRules {
 
     private boolean expandable(ObjectNode claim) {
       String name = Json.text(claim, "spec", "storageClassName");
-      return store.list("storageclasses.storage.k8s.io", "").items().stream()
-          .filter(each -> each.key().name().equals(name))
-          .map(StoredObject::object)
-          .anyMatch(each -> Json.flag(each, "allowVolumeExpansion"));
+      return store.get(new ObjectKey("storageclasses.storage.k8s.io", "", name))
+          .filter(found -> Json.flag(found.object(), "allowVolumeExpansion")).isPresent();
     }
 
     /// A claim may be given its volume, and may grow.
@@ -113,15 +113,10 @@ final class VolumeRules {
 
     @Override
     public void prepareCreate(ObjectNode volume) {
-      protect(volume, "kubernetes.io/pv-protection");
+      Metadata.addFinalizer(Json.with(volume, "metadata"), "kubernetes.io/pv-protection");
       volume.putObject("status").put("phase", "Available");
     }
   }
 
-  private static void protect(ObjectNode object, String finalizer) {
-    ObjectNode metadata = Json.with(object, "metadata");
-    if (!Json.texts(metadata, "finalizers").contains(finalizer)) {
-      Json.withArray(metadata, "finalizers").add(finalizer);
-    }
-  }
+  
 }

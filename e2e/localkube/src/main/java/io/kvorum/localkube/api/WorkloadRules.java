@@ -11,16 +11,7 @@ import java.util.List;
 final class WorkloadRules implements KindRules {
 
   @Override
-  public void prepareCreate(ObjectNode workload) {
-    prepare(workload);
-  }
-
-  @Override
-  public void prepareUpdate(ObjectNode workload, ObjectNode before) {
-    prepare(workload);
-  }
-
-  private static void prepare(ObjectNode workload) {
+public void prepare(ObjectNode workload) {
     PodRules.prepareSpec(Json.with(workload, "spec", "template", "spec"));
     JsonNode strategy = Json.at(workload, "spec", "strategy");
     if (strategy instanceof ObjectNode rolling

@@ -100,11 +100,7 @@ final class Writes {
     String name = Json.text(object, "metadata", "name");
     if (!name.equals(target.name())) {
       throw ApiException.badRequest(
-          "the name of the object ("
-              + name
-              + ") does not match the name on the URL ("
-              + target.name()
-              + ")");
+          "the name of the object (%s) does not match the name on the URL (%s)".formatted(name, target.name()));
     }
     checkNamespace(object, target.namespace());
     boolean versioned = Json.has(object, "metadata", "resourceVersion");
@@ -235,11 +231,7 @@ final class Writes {
     Applied result = ManagedFields.apply(live, applied, target.type().schema(), manager, force);
     return switch (result) {
       case Applied.Merged merged -> merged.object();
-      case Applied.Conflicts conflicts ->
-          throw ApiException.applyConflict(
-              conflicts.conflicts().stream()
-                  .map(each -> new String[] {each.message(), each.field()})
-                  .toList());
+      case Applied.Conflicts conflicts -> throw ApiException.applyConflict(conflicts.conflicts());
     };
   }
 
@@ -291,7 +283,7 @@ final class Writes {
     if (options.dryRun()) {
       return Optional.of(after);
     }
-    boolean last = Finality.finished(after);
+    boolean last = Deletion.isComplete(after);
     WriteResult outcome =
         last
             ? store.delete(live.key(), live.version())
@@ -351,21 +343,13 @@ final class Writes {
   }
 
   /// The body as an object of this type; unknown fields are cut, named, or refused.
-  private static ObjectNode decode(ObjectNode body, ResourceType type, WriteOptions options) {
-    ObjectNode object = body;
+  private static ObjectNode decode(ObjectNode object, ResourceType type, WriteOptions options) {
     String kind = Json.text(object, "kind");
     String version = Json.text(object, "apiVersion");
     if ((!kind.isEmpty() && !kind.equals(type.kind()))
         || (!version.isEmpty() && !version.equals(type.apiVersion()))) {
       throw ApiException.badRequest(
-          "the object provided is "
-              + version
-              + " "
-              + kind
-              + ", but this request is for "
-              + type.apiVersion()
-              + " "
-              + type.kind());
+          "the object provided is %s %s, but this request is for %s %s".formatted(version, kind, type.apiVersion(), type.kind()));
     }
     object.put("kind", type.kind());
     object.put("apiVersion", type.apiVersion());
@@ -383,13 +367,7 @@ final class Writes {
         if (!unknown.isEmpty()) {
           List<String> all = unknown.stream().map(Writes::unknownField).toList();
           throw ApiException.badRequest(
-              type.kind()
-                  + " in version \""
-                  + type.version()
-                  + "\" cannot be handled as a "
-                  + type.kind()
-                  + ": strict decoding error: "
-                  + String.join(", ", all));
+              "%1$s in version \"%2$s\" cannot be handled as a %1$s: strict decoding error: %3$s".formatted(type.kind(), type.version(), String.join(", ", all)));
         }
       }
     }
@@ -410,16 +388,7 @@ final class Writes {
 
   /// The version and identity a client expects, if it says so.
   private static void checkPreconditions(ObjectNode body, StoredObject live, ObjectRef target) {
-    String uid = Json.text(body, "metadata", "uid");
-    if (!uid.isEmpty() && !uid.equals(live.uid())) {
-      throw ApiException.conflict(
-          target.type(),
-          target.name(),
-          "Precondition failed: UID in precondition: "
-              + uid
-              + ", UID in object meta: "
-              + live.uid());
-    }
+    target.checkPrecondition("UID", Json.text(body, "metadata", "uid"), live.uid());
     String version = Json.text(body, "metadata", "resourceVersion");
     if (!version.isEmpty() && !version.equals(Long.toString(live.version()))) {
       throw ApiException.conflict(target.type(), target.name(), MODIFIED);

@@ -30,6 +30,7 @@ public final class ApiServer implements AutoCloseable {
 
   private static final Set<String> HEALTH = Set.of("healthz", "livez", "readyz");
 
+  private static final List<String> INDEX = List.of("/api", "/apis", "/healthz", "/livez", "/openapi/v2", "/openapi/v3", "/version");
   private static final String OPENAPI_V2_PROTO =
       "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
 
@@ -174,7 +175,7 @@ public final class ApiServer implements AutoCloseable {
       allow(call, "create");
     }
     if (ReviewHandler.answers(call)) {
-      ResponseFormat.json(call.exchange(), 201, reviews.answer(call));
+      call.respond( 201, reviews.answer(call));
     } else if (call.subresource().isEmpty()) {
       objects.handle(call);
     } else {
@@ -200,7 +201,7 @@ public final class ApiServer implements AutoCloseable {
             call.name(),
             "");
     if (!authorizer.admits(user, wanted)) {
-      String part = wanted.subresource().isEmpty() ? "" : "/" + wanted.subresource();
+      
       String where =
           wanted.namespace().isEmpty()
               ? " at the cluster scope"
@@ -208,30 +209,14 @@ public final class ApiServer implements AutoCloseable {
       throw ApiException.forbidden(
           call.type(),
           call.name(),
-          "User \""
-              + user.name()
-              + "\" cannot "
-              + wanted.verb()
-              + " resource \""
-              + wanted.resource()
-              + part
-              + "\" in API group \""
-              + wanted.group()
-              + "\""
-              + where);
+          "User \"%s\" cannot %s resource \"%s\" in API group \"%s\"%s".formatted(user.name(), verb, wanted.fullResource(), wanted.group(), where));
     }
   }
 
   private void allow(UserInfo user, Attributes wanted) {
     if (!authorizer.allows(user, wanted)) {
       throw ApiException.forbiddenPath(
-          "User \""
-              + user.name()
-              + "\" cannot "
-              + wanted.verb()
-              + " path \""
-              + wanted.path()
-              + "\"");
+          "User \"%s\" cannot %s path \"%s\"".formatted(user.name(), wanted.verb(), wanted.path()));
     }
   }
 
@@ -251,13 +236,7 @@ public final class ApiServer implements AutoCloseable {
   }
 
   private static ObjectNode index() {
-    ObjectNode index = Json.object();
-    index.set(
-        "paths",
-        Json.strings(
-            List.of(
-                "/api", "/apis", "/healthz", "/livez", "/openapi/v2", "/openapi/v3", "/version")));
-    return index;
+    return Json.object().set("paths", Json.strings(INDEX));
   }
 
   private void discovery(HttpRequest request, HttpResponder exchange, List<String> path)

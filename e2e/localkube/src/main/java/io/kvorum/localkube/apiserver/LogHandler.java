@@ -35,7 +35,7 @@ final class LogHandler {
     var gone = new CountDownLatch(1);
     try (var in = new RandomAccessFile(file.toFile(), "r");
         OutputStream out = call.exchange().stream(200, "text/plain", gone::countDown)) {
-      in.seek(start(in, call.request().parameter("tailLines")));
+      in.seek(start(in, call.request().number("tailLines", -1)));
       copy(in, out);
       boolean follow = call.request().flag("follow") && !previous;
       boolean more = follow;
@@ -56,10 +56,7 @@ final class LogHandler {
             .toList();
     if (asked.isEmpty() && Json.items(pod, "spec", "containers").size() > 1) {
       throw ApiException.badRequest(
-          "a container name must be specified for pod "
-              + call.name()
-              + ", choose one of: "
-              + names);
+          "a container name must be specified for pod %s, choose one of: %s".formatted(call.name(), names));
     }
     if (!asked.isEmpty() && !names.contains(asked)) {
       throw ApiException.badRequest("container " + asked + " is not valid for pod " + call.name());
@@ -75,19 +72,10 @@ final class LogHandler {
     }
     if (previous) {
       throw ApiException.badRequest(
-          "previous terminated container \""
-              + container
-              + "\" in pod \""
-              + call.name()
-              + "\" not found");
+          "previous terminated container \"%s\" in pod \"%s\" not found".formatted(container, call.name()));
     }
     throw ApiException.badRequest(
-        "container \""
-            + container
-            + "\" in pod \""
-            + call.name()
-            + "\" is waiting to start: "
-            + waiting(pod, container));
+        "container \"%s\" in pod \"%s\" is waiting to start: %s".formatted(container, call.name(), waiting(pod, container)));
   }
 
   private static String waiting(ObjectNode pod, String container) {
@@ -100,12 +88,11 @@ final class LogHandler {
     return "ContainerCreating";
   }
 
-  /// Where the last lines begin.
-  private static long start(RandomAccessFile in, String tailLines) throws IOException {
-    if (!tailLines.matches("\\d{1,9}")) {
-      return 0;
-    }
-    long wanted = Long.parseLong(tailLines);
+  /// The offset of the last `wanted` lines; 0 if `wanted` is negative.
+  private static long start(RandomAccessFile in, int wanted) throws IOException {
+if (wanted < 0) {
+return 0;
+}
     byte[] buffer = new byte[BUFFER_BYTES];
     long end = in.length();
     long lines = 0;

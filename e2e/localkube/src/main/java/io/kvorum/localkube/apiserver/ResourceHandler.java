@@ -1,5 +1,7 @@
 package io.kvorum.localkube.apiserver;
 
+import java.util.ArrayList;
+
 import io.kvorum.localkube.http.HttpRequest;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -38,7 +40,7 @@ final class ResourceHandler {
           answer(call, 200, api.update(call.target(""), call.body(), call.writeOptions()));
       case "patch" -> answer(call, 200, patch(call, call.target("")));
       case "delete" ->
-          ResponseFormat.json(call.exchange(), 200, api.delete(call.target(""), deletion(call)));
+          call.respond( 200, api.delete(call.target(""), deletion(call)));
       case "deletecollection" -> deleteAll(call);
       default -> throw ApiException.methodNotAllowed();
     }
@@ -46,23 +48,24 @@ final class ResourceHandler {
 
   private static void answer(ResourceRequest call, int code, ObjectNode object) throws IOException {
     ResponseFormat media = ResponseFormat.of(call.request());
-    ResponseFormat.json(call.exchange(), code, media.show(object, call.type(), call.request(), true));
+    call.respond( code, media.show(object, call.type(), call.request(), true));
   }
 
   private void list(ResourceRequest call) throws IOException {
     HttpRequest request = call.request();
-    String limit = request.parameter("limit");
+    
     boolean exact = request.parameter("resourceVersionMatch").equals("Exact");
+    
     String version = request.parameter("resourceVersion");
-    Page page =
+Page page =
         api.list(
             call.type(),
             call.namespace(),
             call.selector(),
-            limit.matches("\\d{1,9}") ? Integer.parseInt(limit) : 0,
+            request.number("limit", 0),
             request.parameter("continue"),
             exact && version.matches("\\d{1,18}") ? Long.parseLong(version) : 0);
-    ResponseFormat.json(call.exchange(), 200, ResponseFormat.of(request).show(page, call.type(), request));
+    call.respond( 200, ResponseFormat.of(request).show(page, call.type(), request));
   }
 
   private void create(ResourceRequest call) throws IOException {
@@ -78,7 +81,7 @@ final class ResourceHandler {
   }
 
   private static Patch patchOf(ResourceRequest call) {
-    String type = call.request().header("content-type").split(";", 2)[0].strip();
+    String type = call.request().contentType();
     return switch (type) {
       case "application/json-patch+json" -> new Patch.JsonOperations(call.parsed());
       case "application/merge-patch+json" -> new Patch.Merge(call.body());
@@ -107,16 +110,10 @@ final class ResourceHandler {
     DeleteOptions options = deletion(call);
     List<ObjectNode> all =
         api.list(call.type(), call.namespace(), call.selector(), 0, "", 0).items();
-    ArrayNode items = Json.array();
+    var items = new ArrayList<ObjectNode>();
     for (ObjectNode each : all) {
-      var target =
-          new ObjectRef(
-              call.type(),
-              Json.text(each, "metadata", "namespace"),
-              Json.text(each, "metadata", "name"),
-              "");
       try {
-        api.delete(target, options);
+api.delete(ObjectRef.of(call.type(), each), options);
         items.add(each);
       } catch (ApiException e) {
         if (e.code() != 404) {
@@ -124,10 +121,7 @@ final class ResourceHandler {
         }
       }
     }
-    ObjectNode list = Json.object();
-    list.put("kind", call.type().listKind()).put("apiVersion", call.type().apiVersion());
-    list.putObject("metadata").put("resourceVersion", Long.toString(api.version()));
-    list.set("items", items);
-    ResponseFormat.json(call.exchange(), 200, list);
+    var deleted = new Page(api.version(), items, "", 0);
+call.respond(200, ResponseFormat.WHOLE.show(deleted, call.type(), call.request()));
   }
 }

@@ -38,6 +38,10 @@ record ResourceRequest(
     return new ObjectRef(type, namespace, name, part);
   }
 
+  void respond(int code, ObjectNode body) throws IOException {
+    ResponseFormat.json(exchange, code, body);
+  }
+
   /// The verb as RBAC names it.
   String verb() {
     return switch (request.method()) {
@@ -112,7 +116,7 @@ record ResourceRequest(
 
   /// The body as a tree; JSON, YAML or protobuf.
   JsonNode parsed() {
-    String type = request.header("content-type").split(";", 2)[0].strip();
+    String type = request.contentType();
     try {
       if (type.contains("yaml")) {
         List<ObjectNode> documents = Yaml.documents(request.body());

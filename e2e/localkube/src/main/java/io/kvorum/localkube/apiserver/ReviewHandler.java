@@ -60,14 +60,7 @@ final class ReviewHandler {
                     Json.text(resource, "namespace"),
                     Json.text(resource, "name"),
                     "")
-                : new Attributes(
-                    Json.text(review, "spec", "nonResourceAttributes", "verb"),
-                    "",
-                    "",
-                    "",
-                    "",
-                    "",
-                    Json.text(review, "spec", "nonResourceAttributes", "path")));
+                : Attributes.ofPath(Json.text(review, "spec", "nonResourceAttributes", "verb"), Json.text(review, "spec", "nonResourceAttributes", "path")));
     status.put("allowed", allowed);
   }
 

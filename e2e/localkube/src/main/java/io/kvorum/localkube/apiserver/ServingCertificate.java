@@ -1,5 +1,7 @@
 package io.kvorum.localkube.apiserver;
 
+import java.util.ArrayList;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -23,6 +25,15 @@ public final class ServingCertificate {
   private static final String PASSWORD = "localkube";
 
   private static final long KEYTOOL_SECONDS = 60;
+
+  /// The `-J` flags make this short-lived JVM start faster.
+  private static final String KEYTOOL_ARGUMENTS =
+      """
+      -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC
+      -genkeypair -keyalg EC -groupname secp256r1 -validity 3650 -storetype PKCS12
+      -dname CN=kvorum-localkube -ext san=ip:127.0.0.1,dns:localhost,dns:kubernetes.default.svc
+      -ext bc:c=ca:true -ext ku:c=digitalSignature,keyCertSign -ext eku=serverAuth
+      """;
 
   private final KeyStore keys;
 
@@ -51,40 +62,11 @@ public final class ServingCertificate {
   private static void generate(Path file) throws IOException {
     Path fresh = file.resolveSibling(file.getFileName() + ".new");
     Files.deleteIfExists(fresh);
-    Process keytool =
-        new ProcessBuilder(
-                List.of(
-                    Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
-                    // It runs for a moment: what other compilers and collectors prepare is lost.
-                    "-J-XX:TieredStopAtLevel=1",
-                    "-J-XX:+UseSerialGC",
-                    "-genkeypair",
-                    "-keyalg",
-                    "EC",
-                    "-groupname",
-                    "secp256r1",
-                    "-alias",
-                    ALIAS,
-                    "-dname",
-                    "CN=kvorum-localkube",
-                    "-ext",
-                    "san=ip:127.0.0.1,dns:localhost,dns:kubernetes.default.svc",
-                    "-ext",
-                    "bc:c=ca:true",
-                    "-ext",
-                    "ku:c=digitalSignature,keyCertSign",
-                    "-ext",
-                    "eku=serverAuth",
-                    "-validity",
-                    "3650",
-                    "-storetype",
-                    "PKCS12",
-                    "-keystore",
-                    fresh.toString(),
-                    "-storepass",
-                    PASSWORD))
-            .redirectErrorStream(true)
-            .start();
+    var command = new ArrayList<String>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
+    command.addAll(List.of(KEYTOOL_ARGUMENTS.strip().split("\\s+", -1)));
+    command.addAll(List.of("-alias", ALIAS, "-storepass", PASSWORD, "-keystore", fresh.toString()));
+    Process keytool = new ProcessBuilder(command).redirectErrorStream(true).start();
     String said = new String(keytool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     if (!ended(keytool) || keytool.exitValue() != 0) {
       throw new IOException("keytool could not make a certificate: " + said);

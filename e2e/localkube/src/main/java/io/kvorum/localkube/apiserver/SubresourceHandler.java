@@ -38,13 +38,13 @@ final class SubresourceHandler {
       throw ApiException.noSuchPath();
     }
     switch (call.subresource()) {
-      case "status" -> ResponseFormat.json(call.exchange(), 200, status(call));
-      case "scale" -> ResponseFormat.json(call.exchange(), 200, scale(call));
+      case "status" -> call.respond( 200, status(call));
+      case "scale" -> call.respond( 200, scale(call));
       case "log" -> LogHandler.serve(call, api, logs);
-      case "token" -> ResponseFormat.json(call.exchange(), 201, token(call));
-      case "eviction" -> ResponseFormat.json(call.exchange(), 201, evict(call));
-      case "binding" -> ResponseFormat.json(call.exchange(), 201, bind(call));
-      case "finalize" -> ResponseFormat.json(call.exchange(), 200, finalizers(call));
+      case "token" -> call.respond( 201, token(call));
+      case "eviction" -> call.respond( 201, evict(call));
+      case "binding" -> call.respond( 201, bind(call));
+      case "finalize" -> call.respond( 200, finalizers(call));
       case "exec", "attach", "portforward" ->
           throw ApiException.notImplemented(
               call.subresource()
@@ -105,8 +105,7 @@ final class SubresourceHandler {
     new Disruptions(api).checkEviction(pod);
     api.delete(
         call.target(""), DeleteOptions.of(Json.at(body, "deleteOptions"), "", "", call.dryRun()));
-    ObjectNode done = ApiException.status(201, "Success", "", "", null);
-    return done;
+    return ApiException.status(201, "Success", "", "", null);
   }
 
   private ObjectNode bind(ResourceRequest call) {

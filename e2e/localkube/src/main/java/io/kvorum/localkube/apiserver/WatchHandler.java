@@ -28,13 +28,7 @@ final class WatchHandler {
   /// How long an idle watch sleeps at most before it looks whether its client is still there.
   private static final long POLL_MILLIS = 30_000;
 
-  /// Where events go: a chunk of a response, or a WebSocket's message.
-  private interface Sink extends AutoCloseable {
-    void send(byte[] event) throws IOException;
-
-    @Override
-    void close() throws IOException;
-  }
+  
 
   private final ResourceRequest call;
   private final ResponseFormat media;
@@ -59,8 +53,8 @@ final class WatchHandler {
     boolean fresh = initial || request.parameter("resourceVersion").isEmpty() || after == 0;
     writer = Thread.currentThread();
     try (ObjectWatch watch = api.watch(call.type(), call.namespace(), selector, fresh ? 0 : after);
-        Sink sink = open()) {
-      pump(watch, sink, initial);
+        OutputStream out = open()) {
+      pump(watch, out, initial);
     } catch (IOException | InterruptedException e) {
       if (!gone.get()) {
         throw e;
@@ -86,39 +80,17 @@ final class WatchHandler {
     }
   }
 
-  private Sink open() throws IOException {
-    HttpRequest request = call.request();
-    if (request.header("upgrade").equalsIgnoreCase("websocket")) {
-      WebSocket socket = call.exchange().upgrade(request, this::hangup);
-      return new Sink() {
-        @Override
-        public void send(byte[] event) throws IOException {
-          socket.send(event);
-        }
-
-        @Override
-        public void close() throws IOException {
-          socket.close();
-        }
-      };
-    }
-    OutputStream out = call.exchange().stream(200, ResponseFormat.JSON, this::hangup);
-    return new Sink() {
-      @Override
-      public void send(byte[] event) throws IOException {
-        out.write(event);
-        out.write('\n');
-        out.flush();
-      }
-
-      @Override
-      public void close() throws IOException {
-        out.close();
-      }
-    };
+  private OutputStream open() throws IOException {
+    return isWebSocket()
+        ? call.exchange().upgrade(call.request(), this::hangup)
+        : call.exchange().stream(200, ResponseFormat.JSON, this::hangup);
   }
 
-  private void pump(ObjectWatch watch, Sink sink, boolean initial)
+  private boolean isWebSocket() {
+    return call.request().header("upgrade").equalsIgnoreCase("websocket");
+  }
+
+  private void pump(ObjectWatch watch, OutputStream out, boolean initial)
       throws IOException, InterruptedException {
     boolean bookmarks = call.request().flag("allowWatchBookmarks");
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds());
@@ -127,19 +99,19 @@ final class WatchHandler {
     boolean announce = initial;
     while (!gone.get() && System.nanoTime() < end) {
       if (watch.overrun()) {
-        sink.send(event("ERROR", ApiException.expired("the watch is too far behind").status()));
+        send(out, "ERROR", ApiException.expired("the watch is too far behind").status());
         return;
       }
       ObjectWatch.Event next = watch.poll(announce ? 0 : pause(end));
       if (next != null) {
-        sink.send(event(next.type(), shown(next.object())));
+        send(out, next.type(), shown(next.object()));
         told = next.version();
       } else if (announce) {
-        sink.send(event("BOOKMARK", bookmark(watch.seen(), true)));
+        send(out, "BOOKMARK", bookmark(watch.seen(), true));
         announce = false;
       } else if (bookmarks && System.nanoTime() >= bookmarkAt) {
         if (watch.seen() > told || !initial) {
-          sink.send(event("BOOKMARK", bookmark(watch.seen(), false)));
+          send(out, "BOOKMARK", bookmark(watch.seen(), false));
           told = watch.seen();
         }
         bookmarkAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(BOOKMARK_MILLIS);
@@ -153,10 +125,8 @@ final class WatchHandler {
   }
 
   private long seconds() {
-    String asked = call.request().parameter("timeoutSeconds");
-    return asked.matches("\\d{1,9}")
-        ? Long.parseLong(asked)
-        : MIN_SECONDS + ThreadLocalRandom.current().nextInt(MIN_SECONDS);
+    int otherwise = MIN_SECONDS + ThreadLocalRandom.current().nextInt(MIN_SECONDS);
+return call.request().number("timeoutSeconds", otherwise);
   }
 
   private ObjectNode shown(ObjectNode object) {
@@ -178,10 +148,9 @@ final class WatchHandler {
     return media == ResponseFormat.WHOLE ? object : media.show(object, call.type(), call.request(), false);
   }
 
-  private static byte[] event(String type, ObjectNode object) {
-    ObjectNode event = Json.object();
-    event.put("type", type);
-    event.set("object", object);
-    return event.toString().getBytes(StandardCharsets.UTF_8);
+  private void send(OutputStream out, String type, ObjectNode object) throws IOException {
+    ObjectNode event = Json.object().put("type", type).set("object", object);
+    out.write((event + (isWebSocket() ? "" : "\n")).getBytes(StandardCharsets.UTF_8));
+    out.flush();
   }
 }

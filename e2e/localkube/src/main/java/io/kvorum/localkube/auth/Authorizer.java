@@ -21,6 +21,17 @@ public final class Authorizer {
 
   private static final String RBAC = ".rbac.authorization.k8s.io";
 
+  /// Every authenticated user may use discovery and review their own permissions.
+  private static final JsonNode AUTHENTICATED_RULES =
+      Json.parse(
+          """
+          [{"verbs": ["create"], "apiGroups": ["authorization.k8s.io", "authentication.k8s.io"],
+            "resources": ["selfsubjectaccessreviews", "selfsubjectrulesreviews",
+              "selfsubjectreviews"]},
+           {"verbs": ["get"], "nonResourceURLs": ["/api", "/api/*", "/apis", "/apis/*", "/healthz",
+              "/livez", "/openapi", "/openapi/*", "/readyz", "/version", "/version/"]}]
+          """);
+
   /// What somebody wants to do.
   ///
   /// @param path the path of a request that is about no resource, or ""
@@ -35,6 +46,11 @@ public final class Authorizer {
 
     public static Attributes ofPath(String verb, String path) {
       return new Attributes(verb, "", "", "", "", "", path);
+    }
+
+    /// The resource with its subresource, such as `pods/log`.
+    public String fullResource() {
+      return subresource.isEmpty() ? resource : resource + "/" + subresource;
     }
   }
 
@@ -51,10 +67,7 @@ public final class Authorizer {
   /// As `allows`, for a request that is really made.
   public boolean admits(UserInfo user, Attributes wanted) {
     if (user.name().startsWith("system:serviceaccount:")) {
-      String part = wanted.subresource().isEmpty() ? "" : "/" + wanted.subresource();
-      log(
-          "%s %s %s:%s%s\n"
-              .formatted(user.name(), wanted.verb(), wanted.group(), wanted.resource(), part));
+      log("%s %s %s:%s\n".formatted(user.name(), wanted.verb(), wanted.group(), wanted.fullResource()));
     }
     return allows(user, wanted);
   }
@@ -80,7 +93,7 @@ public final class Authorizer {
   public List<JsonNode> rules(UserInfo user, String namespace) {
     var rules = new ArrayList<JsonNode>();
     if (user.groups().contains("system:authenticated")) {
-      rules.addAll(everybody());
+      AUTHENTICATED_RULES.forEach(rules::add);
     }
     for (StoredObject binding : store.list("clusterrolebindings" + RBAC, "").items()) {
       if (names(binding.object(), user, "")) {
@@ -97,35 +110,7 @@ public final class Authorizer {
     return rules;
   }
 
-  /// Discovery, and asking what one may do, is open to everybody who is known.
-  private static List<JsonNode> everybody() {
-    ObjectNode reviews = Json.object();
-    reviews.set("verbs", Json.strings(List.of("create")));
-    reviews.set(
-        "apiGroups", Json.strings(List.of("authorization.k8s.io", "authentication.k8s.io")));
-    reviews.set(
-        "resources",
-        Json.strings(
-            List.of("selfsubjectaccessreviews", "selfsubjectrulesreviews", "selfsubjectreviews")));
-    ObjectNode discovery = Json.object();
-    discovery.set("verbs", Json.strings(List.of("get")));
-    discovery.set(
-        "nonResourceURLs",
-        Json.strings(
-            List.of(
-                "/api",
-                "/api/*",
-                "/apis",
-                "/apis/*",
-                "/healthz",
-                "/livez",
-                "/openapi",
-                "/openapi/*",
-                "/readyz",
-                "/version",
-                "/version/")));
-    return List.of(reviews, discovery);
-  }
+  
 
   private static boolean names(ObjectNode binding, UserInfo user, String namespace) {
     for (JsonNode subject : Json.items(binding, "subjects")) {
@@ -177,12 +162,8 @@ public final class Authorizer {
   }
 
   private static boolean resource(List<String> resources, Attributes wanted) {
-    if (wanted.subresource().isEmpty()) {
-      return any(resources, wanted.resource());
-    }
-    return resources.contains("*")
-        || resources.contains(wanted.resource() + "/" + wanted.subresource())
-        || resources.contains("*/" + wanted.subresource());
+    return any(resources, wanted.fullResource())
+        || (!wanted.subresource().isEmpty() && resources.contains("*/" + wanted.subresource()));
   }
 
   private static boolean matchesPath(String pattern, String path) {

@@ -113,13 +113,7 @@ public final class LocalKube implements AutoCloseable {
   private void forgetReadiness() {
     ResourceType pods = api.type("pods");
     for (ObjectNode pod : api.all(pods, "")) {
-      var target =
-          new ObjectRef(
-              pods,
-              Json.text(pod, "metadata", "namespace"),
-              Json.text(pod, "metadata", "name"),
-              "");
-      api.rewrite(target, LocalKube::unready, WriteOptions.of("kubelet"));
+      api.rewrite(ObjectRef.of(pods, pod), LocalKube::unready, WriteOptions.of("kubelet"));
     }
   }
 

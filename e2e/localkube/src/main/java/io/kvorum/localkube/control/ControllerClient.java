@@ -63,7 +63,7 @@ final class ControllerClient {
     String uid = Json.text(object, "metadata", "uid");
     try {
       api.rewrite(
-          target(type, object),
+          ObjectRef.of(type, object),
           now -> Json.text(now, "metadata", "uid").equals(uid) ? change.apply(now) : now,
           OPTIONS);
     } catch (ApiException e) {
@@ -98,7 +98,7 @@ final class ControllerClient {
 
   void delete(ResourceType type, ObjectNode object, DeleteOptions options) {
     try {
-      api.delete(target(type, object), options);
+      api.delete(ObjectRef.of(type, object), options);
     } catch (ApiException e) {
       if (e.code() != 404 && e.code() != 409) {
         throw e;
@@ -120,9 +120,7 @@ final class ControllerClient {
         });
   }
 
-  private static ObjectRef target(ResourceType type, ObjectNode object) {
-    return new ObjectRef(type, namespace(object), name(object), "");
-  }
+  
 
   static String name(JsonNode object) {
     return Json.text(object, "metadata", "name");

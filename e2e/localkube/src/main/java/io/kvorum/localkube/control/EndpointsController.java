@@ -75,7 +75,7 @@ final class EndpointsController implements Controller {
     ObjectNode subset = subsets.addObject();
     boolean all = Json.flag(service, "spec", "publishNotReadyAddresses");
     for (ObjectNode pod : pods) {
-      boolean ready = all || (Disruptions.ready(pod) && !ControllerClient.ending(pod));
+      boolean ready = all || (Json.condition(pod, "Ready") && !ControllerClient.ending(pod));
       ObjectNode address =
           Json.withArray(subset, ready ? "addresses" : "notReadyAddresses").addObject();
       address.put("ip", Json.text(pod, "status", "podIP"));
@@ -139,7 +139,7 @@ final class EndpointsController implements Controller {
     ArrayNode endpoints = content.putArray("endpoints");
     boolean all = Json.flag(service, "spec", "publishNotReadyAddresses");
     for (ObjectNode pod : pods) {
-      boolean serving = Disruptions.ready(pod);
+      boolean serving = Json.condition(pod, "Ready");
       ObjectNode endpoint = endpoints.addObject();
       endpoint.set("addresses", Json.strings(List.of(Json.text(pod, "status", "podIP"))));
       endpoint

@@ -39,7 +39,7 @@ final class NodeLifecycleController implements Controller {
     Duration next = NO_HURRY;
     for (ObjectNode node : nodes) {
       names.add(ControllerClient.name(node));
-      boolean lost = !Disruptions.ready(node);
+      boolean lost = !Json.condition(node, "Ready");
       taint(node, lost);
       if (lost) {
         for (ObjectNode pod : on(node, pods)) {

@@ -78,7 +78,7 @@ final class ReplicaSetController implements Controller {
   /// Pods without a node go first, then those that are not ready, then the youngest.
   private static String worth(ObjectNode pod) {
     String placed = Json.text(pod, "spec", "nodeName").isEmpty() ? "0" : "1";
-    String ready = Disruptions.ready(pod) ? "1" : "0";
+    String ready = Json.condition(pod, "Ready") ? "1" : "0";
     String age = Json.text(pod, "metadata", "creationTimestamp");
     var inverted = new StringBuilder();
     age.chars().forEach(c -> inverted.append((char) (Character.MAX_VALUE - c)));

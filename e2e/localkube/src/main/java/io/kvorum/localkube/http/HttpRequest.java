@@ -55,6 +55,17 @@ public record HttpRequest(
     return value.equals("true") || value.equals("1");
   }
 
+  /// A parameter of up to nine digits, or the default if it is absent or something else.
+  public int number(String name, int otherwise) {
+    String value = parameter(name);
+    return value.matches("\\d{1,9}") ? Integer.parseInt(value) : otherwise;
+  }
+
+  /// The media type of the body, without its parameters.
+  public String contentType() {
+    return header("content-type").split(";", 2)[0].strip();
+  }
+
   public List<String> segments() {
     return List.of(path.split("/", -1)).stream().filter(part -> !part.isEmpty()).toList();
   }

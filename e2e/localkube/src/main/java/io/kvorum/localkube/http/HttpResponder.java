@@ -46,11 +46,12 @@ public final class HttpResponder {
   public OutputStream stream(int code, String contentType, Runnable onHangup) throws IOException {
     head(code, contentType, "Transfer-Encoding: chunked\r\n");
     connection.out().flush();
-    connection.watchForHangup(onHangup);
+    connection.watchForHangup(false, onHangup);
     return new Chunks(connection.out());
   }
 
-  public WebSocket upgrade(HttpRequest request, Runnable onHangup) throws IOException {
+  /// Upgrades the connection to a WebSocket. Each flush sends one text message.
+  public OutputStream upgrade(HttpRequest request, Runnable onHangup) throws IOException {
     answered = true;
     return WebSocket.accept(connection, request, onHangup);
   }
@@ -85,41 +86,22 @@ public final class HttpResponder {
     };
   }
 
-  /// Chunked transfer encoding: what is written between two flushes is one chunk.
-  private static final class Chunks extends OutputStream {
-    private final OutputStream out;
-    private final ByteArrayOutputStream chunk = new ByteArrayOutputStream();
-
+  /// Chunked transfer encoding.
+  private static final class Chunks extends MessageStream {
     Chunks(OutputStream out) {
-      this.out = out;
+      super(out);
     }
 
     @Override
-    public void write(int b) {
-      chunk.write(b);
+    void send(OutputStream out, byte[] message) throws IOException {
+      out.write((Integer.toHexString(message.length) + "\r\n").getBytes(HttpsConnection.HEAD_CHARSET));
+      out.write(message);
+      out.write("\r\n".getBytes(HttpsConnection.HEAD_CHARSET));
     }
 
     @Override
-    public void write(byte[] bytes, int from, int length) {
-      chunk.write(bytes, from, length);
-    }
-
-    @Override
-    public void flush() throws IOException {
-      if (chunk.size() > 0) {
-        out.write((Integer.toHexString(chunk.size()) + "\r\n").getBytes(HttpsConnection.HEAD_CHARSET));
-        chunk.writeTo(out);
-        out.write("\r\n".getBytes(HttpsConnection.HEAD_CHARSET));
-        chunk.reset();
-      }
-      out.flush();
-    }
-
-    @Override
-    public void close() throws IOException {
-      flush();
-      out.write("0\r\n\r\n".getBytes(HttpsConnection.HEAD_CHARSET));
-      out.flush();
+    void end(OutputStream out) throws IOException {
+      send(out, new byte[0]);
     }
   }
 }

@@ -57,12 +57,10 @@ public final class HttpServer implements AutoCloseable {
         }
         open.add(socket);
         Thread.ofVirtual().name("api").start(() -> serve(socket));
-      } catch (SocketException e) {
+      } catch (IOException e) {
         if (!listener.isClosed()) {
           LOG.warn("cannot accept a connection: {}", e.toString());
         }
-      } catch (IOException e) {
-        LOG.warn("cannot accept a connection: {}", e.toString());
       }
     }
   }

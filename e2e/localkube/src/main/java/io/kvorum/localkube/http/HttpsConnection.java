@@ -88,39 +88,20 @@ final class HttpsConnection implements Runnable {
     out.write(text.getBytes(HEAD_CHARSET));
   }
 
-  /// Reads ahead in another thread: the end of the stream means that the client hung up.
-  void watchForHangup(Runnable onHangup) {
+  /// Reads ahead in another thread, and runs `onHangup` when the client closes the connection or
+  /// its WebSocket. Whatever else the client sends is ignored.
+  void watchForHangup(boolean webSocket, Runnable onHangup) throws IOException {
     watched = true;
+    socket.setSoTimeout(0);
     Thread.ofVirtual()
         .name("hangup")
         .start(() -> {
           try {
-            while (in.read() >= 0) {
-              // A client that watches has nothing to say.
-            }
-          } catch (SocketTimeoutException e) {
-            watchForHangup(onHangup);
-            return;
-          } catch (IOException e) {
-            // Reset: gone as well.
-          }
-          onHangup.run();
-        });
-  }
-
-  /// As `watchForHangup`, for a WebSocket: a close frame is a hangup, too.
-  void watchForFrames(Runnable onHangup) {
-    watched = true;
-    Thread.ofVirtual()
-        .name("frames")
-        .start(() -> {
-          try {
-            socket.setSoTimeout(0);
-            while (frame()) {
-              // Pings of these clients are unheard of; anything else says nothing to us.
+            while (webSocket ? frame() : in.read() >= 0) {
+              // Only the end matters.
             }
           } catch (IOException e) {
-            // Reset: gone as well.
+            // A reset is a hangup, too.
           }
           onHangup.run();
         });

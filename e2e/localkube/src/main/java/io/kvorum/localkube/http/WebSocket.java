@@ -8,7 +8,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 
 /// The server's side of a WebSocket that sends text: how the fabric8 client watches.
-public final class WebSocket {
+final class WebSocket extends MessageStream {
 
   private static final String MAGIC = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
   private static final int TEXT = 0x81;
@@ -16,10 +16,10 @@ public final class WebSocket {
   private static final int SHORT_LENGTH = 126;
   private static final int LONG_LENGTH = 127;
 
-  private final OutputStream out;
+  
 
   private WebSocket(OutputStream out) {
-    this.out = out;
+    super(out);
   }
 
   static WebSocket accept(HttpsConnection connection, HttpRequest request, Runnable onHangup)
@@ -34,7 +34,7 @@ public final class WebSocket {
             + (protocol.isEmpty() ? "" : "Sec-WebSocket-Protocol: " + protocol + "\r\n")
             + "\r\n");
     connection.out().flush();
-    connection.watchForFrames(onHangup);
+    connection.watchForHangup(true, onHangup);
     return new WebSocket(connection.out());
   }
 
@@ -49,15 +49,17 @@ public final class WebSocket {
     }
   }
 
-  public synchronized void send(byte[] text) throws IOException {
-    frame(TEXT, text);
+  @Override
+void send(OutputStream out, byte[] message) throws IOException {
+frame(out, TEXT, message);
   }
 
-  public synchronized void close() throws IOException {
-    frame(CLOSE, new byte[] {3, (byte) 0xE8});
+  @Override
+void end(OutputStream out) throws IOException {
+frame(out, CLOSE, new byte[] {3, (byte) 0xE8});
   }
 
-  private void frame(int type, byte[] payload) throws IOException {
+  private static void frame(OutputStream out, int type, byte[] payload) throws IOException {
     out.write(type);
     if (payload.length < SHORT_LENGTH) {
       out.write(payload.length);
@@ -72,6 +74,5 @@ public final class WebSocket {
       }
     }
     out.write(payload);
-    out.flush();
   }
 }

@@ -117,6 +117,12 @@ public final class Json {
     return items(node, path).stream().map(JsonNode::asText).toList();
   }
 
+  /// Whether an object's status has a condition of this type that is True.
+  public static boolean condition(JsonNode object, String type) {
+    return items(object, "status", "conditions").stream()
+        .anyMatch(each -> text(each, "type").equals(type) && text(each, "status").equals("True"));
+  }
+
   /// The fields of the object at a path; none when it is absent.
   public static List<Map.Entry<String, JsonNode>> fields(@Nullable JsonNode node, String... path) {
     JsonNode found = at(node, path);

@@ -44,6 +44,10 @@ record Column(
     return count(name, object -> Json.number(object, 0, path));
   }
 
+  static String orNone(String text) {
+    return text.isEmpty() ? "<none>" : text;
+  }
+
   Column wide() {
     return new Column(name, type, format, description, 1, cell);
   }

@@ -1,5 +1,7 @@
 package io.kvorum.localkube.table;
 
+import static io.kvorum.localkube.table.Column.orNone;
+
 import io.kvorum.localkube.api.ResourceType;
 import io.kvorum.localkube.api.Selector;
 
@@ -22,7 +24,7 @@ final class Columns {
           "ReadWriteMany", "RWX",
           "ReadWriteOncePod", "RWOP");
 
-  private static final String NONE = "<none>";
+  private static final int ENDPOINTS_SHOWN = 3;
 
   private Columns() {}
 
@@ -65,9 +67,7 @@ final class Columns {
           List.of(Column.NAME, Column.path("Holder", "spec", "holderIdentity"), Column.AGE);
       case "poddisruptionbudgets.policy" -> budgets();
       case "storageclasses.storage.k8s.io" -> storageClasses();
-      case "customresourcedefinitions.apiextensions.k8s.io" ->
-          List.of(Column.NAME, Column.path("Created At", "metadata", "creationTimestamp"));
-      case "roles.rbac.authorization.k8s.io", "clusterroles.rbac.authorization.k8s.io" ->
+      case "customresourcedefinitions.apiextensions.k8s.io", "roles.rbac.authorization.k8s.io", "clusterroles.rbac.authorization.k8s.io" ->
           List.of(Column.NAME, Column.path("Created At", "metadata", "creationTimestamp"));
       case "rolebindings.rbac.authorization.k8s.io",
           "clusterrolebindings.rbac.authorization.k8s.io" ->
@@ -95,15 +95,16 @@ final class Columns {
     return Json.fields(object, field).size();
   }
 
-  private static String orNone(String text) {
-    return text.isEmpty() ? NONE : text;
+  /// One field of each item, separated by commas.
+  private static String join(List<JsonNode> items, String field) {
+    return items.stream().map(each -> Json.text(each, field)).collect(Collectors.joining(","));
   }
 
   private static List<Column> nodes() {
     return List.of(
         Column.NAME,
         Column.of("Status", Columns::nodeStatus),
-        Column.of("Roles", _ -> NONE),
+        Column.of("Roles", _ -> orNone("")),
         Column.AGE,
         Column.path("Version", "status", "nodeInfo", "kubeletVersion"),
         Column.of("Internal-IP", o -> orNone(address(o, "InternalIP"))).wide(),
@@ -162,15 +163,15 @@ final class Columns {
         .collect(Collectors.joining(","));
   }
 
+  private static String phase(ObjectNode object) {
+    boolean deleted = Json.has(object, "metadata", "deletionTimestamp");
+    return deleted ? "Terminating" : Json.text(object, "status", "phase");
+  }
+
   private static List<Column> claims() {
     return List.of(
         Column.NAME,
-        Column.of(
-            "Status",
-            o ->
-                Json.has(o, "metadata", "deletionTimestamp")
-                    ? "Terminating"
-                    : Json.text(o, "status", "phase")),
+        Column.of("Status", Columns::phase),
         Column.path("Volume", "spec", "volumeName"),
         Column.path("Capacity", "status", "capacity", "storage"),
         Column.of(
@@ -186,12 +187,7 @@ final class Columns {
         Column.path("Capacity", "spec", "capacity", "storage"),
         Column.of("Access Modes", Columns::modes),
         Column.path("Reclaim Policy", "spec", "persistentVolumeReclaimPolicy"),
-        Column.of(
-            "Status",
-            o ->
-                Json.has(o, "metadata", "deletionTimestamp")
-                    ? "Terminating"
-                    : Json.text(o, "status", "phase")),
+        Column.of("Status", Columns::phase),
         Column.of(
             "Claim",
             o ->
@@ -239,9 +235,7 @@ final class Columns {
     return Column.of(
             name,
             o ->
-                Json.items(o, "spec", "template", "spec", "containers").stream()
-                    .map(each -> Json.text(each, field))
-                    .collect(Collectors.joining(",")))
+                join(Json.items(o, "spec", "template", "spec", "containers"), field))
         .wide();
   }
 
@@ -283,16 +277,13 @@ final class Columns {
         }
       }
     }
-    return shortened(list, ",", 3);
+    return shortened(list);
   }
 
-  /// At most so many, and how many more there are.
-  private static String shortened(List<String> list, String separator, int most) {
-    if (list.size() <= most) {
-      return orNone(String.join(separator, list));
-    }
-    return String.join(separator, list.subList(0, most))
-        + String.format(Locale.ROOT, " + %d more...", list.size() - most);
+  private static String shortened(List<String> list) {
+    String shown = orNone(String.join(",", list.stream().limit(ENDPOINTS_SHOWN).toList()));
+    int more = list.size() - ENDPOINTS_SHOWN;
+    return more > 0 ? shown + " + " + more + " more..." : shown;
   }
 
   private static List<Column> slices() {
@@ -303,18 +294,14 @@ final class Columns {
             "Ports",
             o ->
                 orNone(
-                    Json.items(o, "ports").stream()
-                        .map(each -> Json.text(each, "port"))
-                        .collect(Collectors.joining(",")))),
+                    join(Json.items(o, "ports"), "port"))),
         Column.of(
             "Endpoints",
             o ->
                 shortened(
                     Json.items(o, "endpoints").stream()
                         .flatMap(each -> Json.texts(each, "addresses").stream())
-                        .toList(),
-                    ",",
-                    3)),
+                        .toList())),
         Column.AGE);
   }
 
@@ -331,20 +318,14 @@ final class Columns {
     return text.isEmpty() ? "N/A" : text;
   }
 
+  private static String storageClassName(ObjectNode object) {
+    boolean isDefault = Json.text(object, "metadata", "annotations", "storageclass.kubernetes.io/is-default-class").equals("true");
+    return Json.text(object, "metadata", "name") + (isDefault ? " (default)" : "");
+  }
+
   private static List<Column> storageClasses() {
     return List.of(
-        Column.of(
-            "Name",
-            o ->
-                Json.text(o, "metadata", "name")
-                    + (Json.text(
-                                o,
-                                "metadata",
-                                "annotations",
-                                "storageclass.kubernetes.io/is-default-class")
-                            .equals("true")
-                        ? " (default)"
-                        : "")),
+        Column.of("Name", Columns::storageClassName),
         Column.path("Provisioner", "provisioner"),
         Column.path("ReclaimPolicy", "reclaimPolicy"),
         Column.path("VolumeBindingMode", "volumeBindingMode"),

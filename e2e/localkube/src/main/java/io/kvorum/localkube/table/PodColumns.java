@@ -1,5 +1,7 @@
 package io.kvorum.localkube.table;
 
+import static io.kvorum.localkube.table.Column.orNone;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
@@ -24,9 +26,7 @@ final class PodColumns {
         Column.of("Readiness Gates", _ -> "<none>").wide());
   }
 
-  private static String orNone(String text) {
-    return text.isEmpty() ? "<none>" : text;
-  }
+  
 
   private static String ready(ObjectNode pod) {
     long ready =

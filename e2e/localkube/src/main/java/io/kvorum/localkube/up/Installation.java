@@ -82,19 +82,15 @@ public final class Installation {
     return kubernetes.api().all(kubernetes.api().type("pods"), "kvorum-system");
   }
 
-  public static boolean holds(ObjectNode object, String condition) {
-    return Json.items(object, "status", "conditions").stream()
-        .anyMatch(each ->
-            Json.text(each, "type").equals(condition) && Json.text(each, "status").equals("True"));
-  }
+  
 
   /// True when the cluster serves, and all members that its spec asks for are ready.
   public boolean settled(ObjectNode cluster) {
     long wanted = Json.number(cluster, 1, "spec", "replicas");
     List<ObjectNode> pods = members(cluster);
     return pods.size() == wanted
-        && pods.stream().allMatch(pod -> holds(pod, "Ready"))
-        && holds(cluster, "Available")
+        && pods.stream().allMatch(pod -> Json.condition(pod, "Ready"))
+        && Json.condition(cluster, "Available")
         && Json.number(cluster, 0, "status", "observedGeneration")
             == Json.number(cluster, -1, "metadata", "generation")
         && Json.number(cluster, 0, "status", "readyReplicas") == wanted

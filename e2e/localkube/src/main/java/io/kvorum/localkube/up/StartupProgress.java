@@ -78,7 +78,7 @@ public final class StartupProgress {
 
   private void tellPod(String name, ObjectNode pod) {
     String uid = Json.text(pod, "metadata", "uid");
-    if (Installation.holds(pod, "Ready")) {
+    if (Json.condition(pod, "Ready")) {
       once(name + " is ready", uid);
     }
     for (JsonNode each : Json.items(pod, "status", "containerStatuses")) {

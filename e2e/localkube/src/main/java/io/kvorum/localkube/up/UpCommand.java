@@ -1,5 +1,7 @@
 package io.kvorum.localkube.up;
 
+import io.kvorum.localkube.json.Json;
+
 import io.kvorum.localkube.cluster.FolderLock;
 import io.kvorum.localkube.cluster.LocalKube;
 import io.kvorum.localkube.cluster.StateDir;
@@ -164,7 +166,7 @@ public final class UpCommand implements Callable<Integer> {
             Duration.ofSeconds(waitSeconds),
             () ->
                 installation.operatorPods().stream()
-                        .anyMatch(pod -> Installation.holds(pod, "Ready"))
+                        .anyMatch(pod -> Json.condition(pod, "Ready"))
                     && installation.clusters().stream().allMatch(installation::settled));
     if (!ready) {
       progress.say(
