@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
 
-/// Which rules hold for which kind, and those that look at other objects.
+/// Finds the [KindRules] of a resource, and applies the rules that involve other objects.
 final class AdmissionRules {
 
   private static final String DEFINITIONS = "customresourcedefinitions.apiextensions.k8s.io";
@@ -55,8 +55,7 @@ final class AdmissionRules {
     return type.custom() != null || VERSIONED.contains(type.qualified());
   }
 
-  /// Nothing is created in a namespace that is absent or on its way out, nor a Pod whose account is
-  /// missing.
+  /// Rejects a create in a namespace that is missing or terminating.
   void checkNamespaceAccepts(ResourceType type, String namespace) {
     if (!type.namespaced()) {
       return;
@@ -76,7 +75,7 @@ final class AdmissionRules {
     }
   }
 
-  /// What follows a creation at once.
+  /// Called after each create. A new namespace gets its default service account.
   void created(ResourceType type, ObjectNode object) {
     if (type.qualified().equals("namespaces")) {
       addDefaultAccount(Json.text(object, "metadata", "name"));

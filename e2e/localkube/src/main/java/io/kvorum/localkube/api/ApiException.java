@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// A request that is refused, as the Status object that tells the client why.
+/// A rejected request, with the Status object for the client. The messages match Kubernetes'.
 public final class ApiException extends RuntimeException {
 
   private final int code;
@@ -55,7 +55,7 @@ public final class ApiException extends RuntimeException {
     return status;
   }
 
-  /// What a Status says about the object it speaks of.
+  /// The `details` of a Status about an object.
   public static ObjectNode details(ResourceType type, String name) {
     ObjectNode details = Json.object();
     details.put("name", name);

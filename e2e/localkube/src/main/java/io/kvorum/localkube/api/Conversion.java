@@ -5,9 +5,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import java.util.Map;
 
-/// Objects are kept in one version and shown in each that is served.
+/// Converts between an object's stored version and the version that a client requests.
 ///
-/// Versions differ only in their apiVersion, except for events, which have two shapes.
+/// Versions differ only in their apiVersion. Events are the exception: some fields have two names.
 final class Conversion {
 
   /// Names of the same fields: in events.k8s.io, and as kept.

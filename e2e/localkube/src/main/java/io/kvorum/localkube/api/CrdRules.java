@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/// Custom resource definitions: judged, accepted, and turned into resources.
+/// Validates CustomResourceDefinitions, fills in their status, and derives their resource types.
 final class CrdRules implements KindRules {
 
   private static final List<String> SCOPES = List.of("Cluster", "Namespaced");
@@ -32,10 +32,10 @@ final class CrdRules implements KindRules {
           + " alphabetic character, and end with an alphanumeric character (e.g. 'my-name',  or"
           + " 'abc-123', regex used for validation is '[a-z]([-a-z0-9]*[a-z0-9])?')";
 
-  /// Compiled rules by the text of their schema, so that a restart of nothing recompiles nothing.
+  /// Caches the compiled CEL rules by their schema.
   private final Map<ObjectNode, Optional<CelRules>> compiled = new HashMap<>();
 
-  /// Fills in names and says that the definition is established: that happens at once here.
+  /// Fills in the names and marks the CRD as Established, which is immediate here.
   @Override
 public void prepare(ObjectNode definition) {
     ObjectNode names = Json.with(definition, "spec", "names");

@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Judges the defaults of a definition as Kubernetes does: each as it stands, without the defaults
-/// of the fields in it, by the schema and the rules of its own field.
+/// Validates the default values in a CRD. As in Kubernetes, each default is checked against the
+/// schema and CEL rules of its field, without applying nested defaults.
 final class DefaultsValidator {
 
   private final Optional<CelRules> rules;
@@ -51,7 +51,7 @@ final class DefaultsValidator {
         : wrong;
   }
 
-  /// An object may have the default from its start, or keep it in a change.
+  /// A default must pass the rules both on create and on an update that keeps it.
   private static List<FieldError> broken(
       CelRules rules, JsonNode value, Schema schema, String path) {
     List<FieldError> kept = rules.check(value, value, schema, path);

@@ -4,13 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.localkube.json.Json;
 import org.jspecify.annotations.Nullable;
 
-/// How a deletion is to be done.
+/// The options of a delete request.
 ///
-/// @param graceSeconds how long the object may take to end; null leaves it to the object
-/// @param propagation what happens to dependents
-/// @param uid the object it must still be, or ""
-/// @param resourceVersion the version it must still have, or ""
-/// @param dryRun answer, but delete nothing
+/// @param graceSeconds the grace period; null uses the object's own
+/// @param propagation what happens to the object's dependents
+/// @param uid a precondition on the UID, or ""
+/// @param resourceVersion a precondition on the resource version, or ""
+/// @param dryRun respond as usual, but delete nothing
 public record DeleteOptions(
     @Nullable Long graceSeconds,
     Propagation propagation,
@@ -27,7 +27,7 @@ public record DeleteOptions(
 
   
 
-  /// Deletes without waiting, and only this very object.
+  /// Deletes the object with this UID, without a grace period.
   public static DeleteOptions now(String uid) {
     return new DeleteOptions(0L, Propagation.BACKGROUND, uid, "", false);
   }

@@ -10,7 +10,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 
-/// Deletes objects: at once, or by a mark that finalizers and grace periods turn into the end.
+/// Deletes an object, or sets its deletionTimestamp if it has finalizers or a grace period.
 final class Deletion {
 
   private static final int MAX_ATTEMPTS = 8;
@@ -84,7 +84,7 @@ final class Deletion {
     return object;
   }
 
-  /// Only Pods take their time, and only those that may be running.
+  /// Only Pods that may be running have a grace period.
   private static long grace(ObjectNode object, ObjectRef target, DeleteOptions options) {
     String phase = Json.text(object, "status", "phase");
     boolean running =

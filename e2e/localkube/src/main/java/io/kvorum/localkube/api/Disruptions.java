@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import java.util.List;
 
-/// Disruption budgets: how many Pods of a set may be missing.
+/// Computes PodDisruptionBudgets, and rejects evictions that would violate one.
 public final class Disruptions {
 
   /// What a budget allows at the moment.

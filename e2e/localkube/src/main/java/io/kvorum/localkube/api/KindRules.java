@@ -4,8 +4,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.schema.FieldError;
 import java.util.List;
 
-/// What one kind of object asks for beyond its schema. Objects are changed in place, before they
-/// are judged.
+/// The defaulting and validation of one kind, beyond its schema. The `prepare` methods change the
+/// object in place, before validation.
 interface KindRules {
 
   /// A kind without rules of its own.

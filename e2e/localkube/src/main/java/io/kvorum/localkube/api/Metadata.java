@@ -13,7 +13,7 @@ import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 
-/// The rules of `metadata`, which are the same for all kinds.
+/// Defaults and validates `metadata`, the same way for all kinds.
 final class Metadata {
 
   private static final String LABEL_CHARACTERS = "[a-z0-9]([-a-z0-9]*[a-z0-9])?";

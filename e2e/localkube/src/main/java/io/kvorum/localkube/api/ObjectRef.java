@@ -6,9 +6,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import io.kvorum.localkube.store.ObjectKey;
 
-/// The object, or part of it, that a request is about.
+/// Identifies an object, or one of its subresources.
 ///
-/// @param subresource `status` or ""
+/// @param subresource such as `status`, or ""
 public record ObjectRef(ResourceType type, String namespace, String name, String subresource) {
 
   /// In place of a subresource: the object with its status, which only this server itself writes.

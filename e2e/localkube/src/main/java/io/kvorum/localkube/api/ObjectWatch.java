@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// The changes of the objects that a request selects, as Kubernetes' watch events.
+/// Turns the store's changes into Kubernetes watch events.
 ///
-/// An object that starts to fit the selector is ADDED, one that no longer does is DELETED.
+/// An object that starts to match the selector is ADDED. One that stops matching is DELETED.
 public final class ObjectWatch implements AutoCloseable {
 
   /// One watch event.
@@ -56,7 +56,7 @@ public final class ObjectWatch implements AutoCloseable {
     }
   }
 
-  /// The version up to which this watch has told everything; a bookmark.
+  /// The resource version up to which all events were delivered; used for bookmarks.
   public long seen() {
     return seen;
   }

@@ -3,7 +3,7 @@ package io.kvorum.localkube.api;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
-/// A change of parts of an object.
+/// The body of a patch request, by patch type.
 public sealed interface Patch {
 
   record JsonOperations(JsonNode body) implements Patch {}
@@ -12,6 +12,6 @@ public sealed interface Patch {
 
   record Strategic(ObjectNode body) implements Patch {}
 
-  /// The whole of what one manager wants; creates the object when it is absent.
+  /// A server-side apply. Creates the object if it does not exist.
   record Apply(ObjectNode body, boolean force) implements Patch {}
 }

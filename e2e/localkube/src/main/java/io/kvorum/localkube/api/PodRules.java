@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// Pods: what every Pod gets on its way in, and that its spec hardly ever changes.
+/// Defaults and validates Pods. Most of a Pod's spec is immutable.
 final class PodRules implements KindRules {
 
   private static final String FROZEN =
@@ -116,7 +116,7 @@ final class PodRules implements KindRules {
     return checkSpec(pod.path("spec"), "spec");
   }
 
-  /// Mistakes in a Pod's spec; templates are judged by the same rules.
+  /// Validates the spec of a Pod or of a Pod template.
   static List<FieldError> checkSpec(JsonNode spec, String path) {
     var errors = new ArrayList<FieldError>();
     if (Json.items(spec, "containers").isEmpty()) {

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// What ResourceQuotas refuse: too many objects, too much processor, memory or storage. Their
-/// scopes are ignored, and their status is not kept.
+/// Enforces ResourceQuotas on object counts, CPU, memory and storage. Scopes are ignored, and a
+/// quota's status is not updated.
 final class Quotas {
   private static final Pattern OF_CONTAINERS =
       Pattern.compile("(?:(requests|limits)\\.)?(cpu|memory)");

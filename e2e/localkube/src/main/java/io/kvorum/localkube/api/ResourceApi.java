@@ -16,7 +16,8 @@ import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/// The Kubernetes API without its wire: what requests from outside and controllers inside both use.
+/// The operations of the Kubernetes API, without HTTP. The API server and the built-in controllers
+/// both use it.
 public final class ResourceApi {
 
   private final ObjectStore store;
@@ -89,7 +90,7 @@ public final class ResourceApi {
         rest.size() - page.size());
   }
 
-  /// Where a list goes on.
+  /// The content of a continue token.
   private record Continuation(long version, String namespace, String name) {
 
     static Continuation parse(String token) {
@@ -121,7 +122,7 @@ public final class ResourceApi {
     }
   }
 
-  /// A watch from a version on; version 0 first tells what is present.
+  /// Watches from a resource version. Version 0 first sends the existing objects.
   public ObjectWatch watch(ResourceType type, String namespace, Selector selector, long after) {
     Predicate<ObjectKey> filter =
         key ->
@@ -173,7 +174,7 @@ public final class ResourceApi {
     return writes.modify(target, change, options);
   }
 
-  /// As `modify`, with the status, and free of the rules that bind clients.
+  /// Like `modify`, but also writes the status, and skips the [KindRules].
   public ObjectNode rewrite(ObjectRef target, UnaryOperator<ObjectNode> change, WriteOptions options) {
     var whole = new ObjectRef(target.type(), target.namespace(), target.name(), ObjectRef.WHOLE);
     return writes.modify(whole, change, options);
@@ -202,7 +203,7 @@ public final class ResourceApi {
     return Scales.of(changed, target.type());
   }
 
-  /// Deletes an object, or asks for its end; answers with the object, or a Status when it is gone.
+  /// Deletes an object. Returns the object while it is terminating, or a Status once it is gone.
   public ObjectNode delete(ObjectRef target, DeleteOptions options) {
     Deletion.Result result = deletion.delete(target, options);
     ResourceType type = target.type();

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// The resources that are served now: built-in ones, and those that definitions add.
+/// The resource types currently served: the built-in ones and those that CRDs define.
 public final class ResourceCatalogue {
 
   private final List<ResourceType> builtins = BuiltinResources.all();

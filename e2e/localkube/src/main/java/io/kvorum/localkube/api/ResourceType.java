@@ -9,13 +9,13 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// One version of one resource, as discovery shows it.
+/// One version of one resource, as listed in discovery.
 ///
 /// @param group the API group, "" for the core group
-/// @param subresources what can be written or read beside the object: `status`, `scale`, `log` …
-/// @param verbs what can be done with it
-/// @param selectable the fields beside name and namespace that field selectors may name
-/// @param custom what is known only of custom resources
+/// @param subresources such as `status`, `scale` and `log`
+/// @param verbs the supported verbs
+/// @param selectable the fields that field selectors may use, besides name and namespace
+/// @param custom the CRD's settings; null for a built-in resource
 public record ResourceType(
     String group,
     String version,

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import java.util.List;
 
-/// The `scale` subresource: replicas of any object that has them, under one shape.
+/// Implements the `scale` subresource for built-in and custom resources.
 final class Scales {
 
   private Scales() {}

@@ -9,7 +9,7 @@ import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Which objects a request is about: requirements on labels and on fields, all of which must hold.
+/// A label selector and a field selector. An object must meet all their requirements.
 public final class Selector {
 
   

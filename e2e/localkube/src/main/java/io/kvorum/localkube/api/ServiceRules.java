@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BinaryOperator;
 
-/// Services: their address, and ports that lead to themselves by default.
+/// Defaults and validates Services, and assigns their cluster IP.
 final class ServiceRules implements KindRules {
 
   /// Gives a Service its address, from namespace and name.

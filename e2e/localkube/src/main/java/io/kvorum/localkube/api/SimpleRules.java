@@ -11,12 +11,12 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 
-/// The kinds whose rules are a line or two.
+/// The [KindRules] of the kinds that need only a few lines.
 final class SimpleRules {
 
   private SimpleRules() {}
 
-  /// A namespace lives until its content is gone.
+  /// A namespace gets a finalizer, which stays until its contents are deleted.
   static final class Namespaces implements KindRules {
     @Override
     public void prepareCreate(ObjectNode namespace) {
@@ -32,7 +32,7 @@ public void prepare(ObjectNode namespace) {
     }
   }
 
-  /// Secrets accept plain text and keep it encoded; secrets and maps can be frozen.
+  /// Secrets store `stringData` encoded. Secrets and ConfigMaps can be immutable.
   static final class Data implements KindRules {
     @Override
 public void prepare(ObjectNode object) {
@@ -81,7 +81,7 @@ public void prepare(ObjectNode object) {
     }
   }
 
-  /// Bindings: groups of the API are implied, and a binding's role stays.
+  /// Role bindings get default API groups, and their `roleRef` is immutable.
   static final class Bindings implements KindRules {
     private static final String GROUP = "rbac.authorization.k8s.io";
 

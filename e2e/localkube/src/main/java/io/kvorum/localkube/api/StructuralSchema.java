@@ -14,9 +14,9 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
-/// What a custom resource's schema must be beyond JSON Schema, so that Kubernetes can prune, merge
-/// and fill in defaults by it: a type for every field, nothing declared below a junctor, and lists
-/// whose elements can be told apart.
+/// Checks that a CRD's schema is structural, which pruning, merging and defaulting require. Every
+/// field has a type, no field is declared only inside `allOf`, `anyOf`, `oneOf` or `not`, and the
+/// items of map and set lists can be identified.
 final class StructuralSchema {
 
   private static final List<String> TYPES =

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Judges whole objects: metadata, schema, CEL, and the rules of the kind.
+/// Validates an object: its metadata, its schema, its CEL rules and its [KindRules].
 final class Validator {
 
   private Validator() {}

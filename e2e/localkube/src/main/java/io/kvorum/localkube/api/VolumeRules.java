@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Claims and volumes.
+/// Defaults and validates PersistentVolumeClaims and PersistentVolumes.
 final class VolumeRules {
 
   private static final String IMMUTABLE =

@@ -7,7 +7,8 @@ import io.kvorum.localkube.schema.FieldError;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Deployments and ReplicaSets: their template is a Pod's, and their selector selects it for good.
+/// Defaults and validates Deployments and ReplicaSets. Their selector is immutable and must match
+/// their Pod template.
 final class WorkloadRules implements KindRules {
 
   @Override

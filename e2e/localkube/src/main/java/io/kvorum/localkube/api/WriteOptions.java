@@ -2,12 +2,12 @@ package io.kvorum.localkube.api;
 
 import java.util.function.Consumer;
 
-/// How a write is to be done.
+/// The options of a create, update or patch request.
 ///
 /// @param manager the field manager
-/// @param dryRun judge and answer, but change nothing
-/// @param unknownFields what to do with fields that no schema knows
-/// @param warnings hears what the client should know although the write succeeds
+/// @param dryRun validate and respond, but store nothing
+/// @param unknownFields how to treat fields that are not in the schema
+/// @param warnings receives the warnings for the client
 public record WriteOptions(
     String manager, boolean dryRun, UnknownFields unknownFields, Consumer<String> warnings) {
 

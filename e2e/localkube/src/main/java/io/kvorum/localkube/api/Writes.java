@@ -22,14 +22,19 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Creating and changing objects: every write, from outside or from a controller, goes this way.
+/// Creates, updates and patches objects. Every write, from a client or a controller, takes these
+/// steps:
 ///
-/// 1. decode and prune; 2. merge with the live object as the kind of write asks; 3. restore what
-///    this write may not touch; 4. defaults and the kind's preparation; 5. judge; 6. record owners;
-/// 7. store, or remove when it was the last finalizer. A write that changes nothing stores nothing.
+/// 1. Decode the body and prune unknown fields.
+/// 2. Merge it with the live object, if it is a patch.
+/// 3. Restore the fields that this write may not change.
+/// 4. Apply defaults, record the field managers, and validate.
+/// 5. Store the object, or remove it if it is deleted and has no finalizer left.
+///
+/// A write that changes nothing stores nothing.
 final class Writes {
 
-  /// Patches are computed again when somebody else was faster.
+  /// A write is retried after a concurrent change, up to this many times.
   private static final int MAX_ATTEMPTS = 8;
 
   private static final String MODIFIED =
@@ -237,7 +242,7 @@ final class Writes {
 
   // ---- the common way ----
 
-  /// One attempt to change a live object; empty when somebody else was faster.
+  /// One attempt to change a live object. Returns empty after a concurrent change.
   private interface Attempt {
     Optional<ObjectNode> on(StoredObject live);
   }
@@ -326,7 +331,7 @@ final class Writes {
     }
   }
 
-  /// The generation counts changes of what a user wants: all but metadata and status.
+  /// Increments the generation if anything but metadata and status has changed.
   private static void count(ObjectNode after, ObjectNode before, ResourceType type) {
     if (!type.counted()) {
       return;
@@ -342,7 +347,7 @@ final class Writes {
     }
   }
 
-  /// The body as an object of this type; unknown fields are cut, named, or refused.
+  /// Checks the body's kind, and prunes its unknown fields: silently, with a warning, or with an error.
   private static ObjectNode decode(ObjectNode object, ResourceType type, WriteOptions options) {
     String kind = Json.text(object, "kind");
     String version = Json.text(object, "apiVersion");
@@ -386,7 +391,7 @@ final class Writes {
     }
   }
 
-  /// The version and identity a client expects, if it says so.
+  /// Checks the UID and the resource version, if the body has them.
   private static void checkPreconditions(ObjectNode body, StoredObject live, ObjectRef target) {
     target.checkPrecondition("UID", Json.text(body, "metadata", "uid"), live.uid());
     String version = Json.text(body, "metadata", "resourceVersion");

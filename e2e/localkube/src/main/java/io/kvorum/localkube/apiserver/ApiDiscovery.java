@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Tells clients which groups, versions and resources there are; also in one piece (aggregated).
+/// Builds the discovery documents, which list groups, versions and resources. Supports the legacy
+/// and the aggregated format.
 final class ApiDiscovery {
 
   /// The Kubernetes version whose behaviour this server has.
@@ -118,7 +119,7 @@ final class ApiDiscovery {
     return resource;
   }
 
-  /// Group, version and kind of what a subresource speaks.
+  /// The group, version and kind of a subresource's objects.
   private static String[] kind(ResourceType type, String subresource) {
     return switch (subresource) {
       case "scale" -> new String[] {"autoscaling", "v1", "Scale"};

@@ -23,7 +23,8 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The Kubernetes API over HTTPS: who asks, may they, and who answers.
+/// Serves the Kubernetes API over HTTPS. Authenticates and authorizes each request, and routes it
+/// to a handler.
 public final class ApiServer implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ApiServer.class);

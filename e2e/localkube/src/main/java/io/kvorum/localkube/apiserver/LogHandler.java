@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// Answers `kubectl logs`: the output of a container, and with `-f` what comes.
+/// Serves `kubectl logs`, including `--follow`, `--tail` and `--previous`.
 final class LogHandler {
 
   private static final int BUFFER_BYTES = 64 << 10;

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/// The schemas of all resources as OpenAPI documents: version 2 in one piece, version 3 by group.
+/// Builds the OpenAPI documents: one for v2, and one for each group version in v3.
 final class OpenApi {
 
   private static final String KIND = "x-kubernetes-group-version-kind";

@@ -8,9 +8,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/// OpenAPI version 2 in the protobuf form that kubectl 1.20 insists on.
+/// Encodes the OpenAPI v2 document as protobuf, which kubectl 1.20 requires.
 ///
-/// Only what kubectl reads is written. The field numbers are those of the `openapi.v2` package.
+/// Only the fields that kubectl reads are written. The field numbers come from the `openapi.v2`
+/// package.
 final class OpenApiProto {
 
   private OpenApiProto() {}

@@ -3,7 +3,7 @@ package io.kvorum.localkube.apiserver;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Where the output of containers is kept.
+/// Locates the log files of containers.
 public interface PodLogs {
 
   /// The output of the running or latest process of a container, or of the one before.

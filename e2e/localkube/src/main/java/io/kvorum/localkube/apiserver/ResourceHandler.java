@@ -17,7 +17,7 @@ import io.kvorum.localkube.json.Json;
 import java.io.IOException;
 import java.util.List;
 
-/// Answers requests about whole objects.
+/// Serves get, list, watch, create, update, patch and delete.
 final class ResourceHandler {
 
   private final ResourceApi api;

@@ -20,9 +20,9 @@ import io.kvorum.localkube.schema.Schema;
 import java.io.IOException;
 import java.util.List;
 
-/// One request that is about a resource.
+/// A request for a resource, with its path parsed and its user authenticated.
 ///
-/// @param name the object, or "" when it is about all of them
+/// @param name the object's name, or "" for the whole collection
 record ResourceRequest(
     HttpRequest request,
     HttpResponder exchange,
@@ -102,7 +102,7 @@ record ResourceRequest(
     throw ApiException.badRequest("the body must be an object");
   }
 
-  /// What the body is: the object itself, or what a subresource speaks.
+  /// The schema of the body: the resource's own, or that of the subresource.
   private Schema bodySchema() {
     return switch (subresource) {
       case "token" -> BuiltinTypes.type("authentication.v1.TokenRequest");

@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// The form in which a client wants to have objects: whole, as a table, or only their metadata.
+/// The format that a client accepts: whole objects, a table, or only metadata.
 enum ResponseFormat {
   WHOLE,
   TABLE,

@@ -11,7 +11,7 @@ import io.kvorum.localkube.json.Json;
 import java.util.List;
 import java.util.Optional;
 
-/// Answers questions about who somebody is and what they may do. Nothing is stored.
+/// Serves token reviews and access reviews, as used by `kubectl auth`. Reviews are not stored.
 final class ReviewHandler {
 
   private final Authorizer authorizer;

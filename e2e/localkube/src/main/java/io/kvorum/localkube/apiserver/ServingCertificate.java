@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 
-/// The API server's own certificate: made once by the JDK's keytool, signed by itself, kept.
+/// The API server's self-signed certificate. The JDK's keytool creates it on the first start.
 public final class ServingCertificate {
 
   private static final String ALIAS = "localkube";

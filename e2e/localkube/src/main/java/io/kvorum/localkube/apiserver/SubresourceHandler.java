@@ -13,7 +13,7 @@ import io.kvorum.localkube.patch.MergePatch;
 import java.io.IOException;
 import java.time.Instant;
 
-/// Answers requests about parts of objects: status, scale, logs, tokens, evictions.
+/// Serves the subresources: status, scale, log, token, eviction, binding and finalize.
 final class SubresourceHandler {
 
   /// Tokens live at least as long as Kubernetes grants, and at most a year.
@@ -123,7 +123,7 @@ final class SubresourceHandler {
     return ApiException.status(201, "Success", "", "", null);
   }
 
-  /// Removes the finalizers in a namespace's spec, which only this way can.
+  /// Sets a namespace's `spec.finalizers`. No other request can change them.
   private ObjectNode finalizers(ResourceRequest call) {
     ObjectNode body = call.body();
     return api.modify(

@@ -17,7 +17,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// Answers a watch: one JSON document for each event until the client goes or its time is up.
+/// Serves one watch. Sends a JSON document for each event until the client disconnects or the watch
+/// times out.
 final class WatchHandler {
 
   /// Kubernetes ends watches after half an hour to an hour, so clients know how to resume.

@@ -16,7 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/// Role-based access control, from the roles and bindings in the store.
+/// Authorizes requests by the RBAC roles and bindings in the store.
 public final class Authorizer {
 
   private static final String RBAC = ".rbac.authorization.k8s.io";
@@ -32,7 +32,7 @@ public final class Authorizer {
               "/livez", "/openapi", "/openapi/*", "/readyz", "/version", "/version/"]}]
           """);
 
-  /// What somebody wants to do.
+  /// The action to authorize.
   ///
   /// @param path the path of a request that is about no resource, or ""
   public record Attributes(
@@ -58,13 +58,13 @@ public final class Authorizer {
   private final Path accessLog;
   private final Set<String> logged = new HashSet<>();
 
-  /// @param accessLog gets a line for each right that a service account asks for, the first time
+  /// @param accessLog gets one line for each distinct permission that a service account requests
   public Authorizer(ObjectStore store, Path accessLog) {
     this.store = store;
     this.accessLog = accessLog;
   }
 
-  /// As `allows`, for a request that is really made.
+  /// Like `allows`, but also writes the access log.
   public boolean admits(UserInfo user, Attributes wanted) {
     if (user.name().startsWith("system:serviceaccount:")) {
       log("%s %s %s:%s\n".formatted(user.name(), wanted.verb(), wanted.group(), wanted.fullResource()));

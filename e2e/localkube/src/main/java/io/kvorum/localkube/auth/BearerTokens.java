@@ -20,7 +20,7 @@ import java.util.Optional;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/// Bearer tokens: one for the administrator, and signed ones for service accounts.
+/// Issues and verifies bearer tokens for the administrator and for service accounts.
 public final class BearerTokens {
 
   private static final String ALGORITHM = "HmacSHA256";
@@ -68,7 +68,7 @@ public final class BearerTokens {
     return body + "." + ENCODER.encodeToString(sign(body));
   }
 
-  /// Whose token this is; empty when it is nobody's, or not any more.
+  /// The token's user; empty if the token is invalid, expired, or its service account is gone.
   public Optional<UserInfo> authenticate(String token) {
     if (same(token, admin())) {
       return Optional.of(UserInfo.ADMIN);

@@ -2,10 +2,10 @@ package io.kvorum.localkube.auth;
 
 import java.util.List;
 
-/// Who asks.
+/// An authenticated user and their groups.
 public record UserInfo(String name, List<String> groups) {
 
-  /// Whoever holds the kubeconfig: may do everything.
+  /// The user of the kubeconfig, who has all permissions.
   public static final UserInfo ADMIN =
       new UserInfo("kubernetes-admin", List.of("system:masters", "system:authenticated"));
 

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Finds the output of containers in the state folder: one file for each process they had.
+/// Finds container logs in the state directory. Each restart has its own file.
 final class ContainerLogs implements PodLogs {
 
   private final ResourceApi api;

@@ -13,11 +13,11 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Makes sure that one process at a time runs a state folder. The kernel frees the lock when its
-/// holder dies; the file tells who holds it.
+/// Ensures that only one process uses a state directory. The kernel releases the lock when that
+/// process dies. The file holds its PID.
 public final class FolderLock implements AutoCloseable {
 
-  /// Somebody runs this folder already.
+  /// Another process already uses the directory.
   public static final class Taken extends RuntimeException {
     private final long pid;
 

@@ -26,8 +26,8 @@ import java.util.stream.IntStream;
 
 /// A Kubernetes for one machine: an API server, controllers, and nodes whose Pods are processes.
 ///
-/// Everything it keeps stands in its state folder; a second start on the same folder continues
-/// where the first ended. Closing it stops all its processes and keeps the state.
+/// All its state is in one directory, and a later start resumes from there. Closing it stops all
+/// its processes and keeps the state.
 public final class LocalKube implements AutoCloseable {
 
   private static final String ADMIN = "kubernetes-admin";

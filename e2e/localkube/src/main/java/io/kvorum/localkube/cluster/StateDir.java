@@ -9,7 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// The folder that holds everything one local Kubernetes keeps; nothing outside of it is touched.
+/// The directory that holds all state of one local Kubernetes. Nothing outside it is changed.
 ///
 /// ```
 /// kubeconfig      how kubectl reaches it (holds the administrator's token)

@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/// Which state folder a command is about.
+/// The option `--state-dir`, which several commands share.
 public final class StateOption {
 
   @Option(

@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Runs a task after changes, in a thread of its own: once for all changes that come close
-/// together, and again when the task asks for it.
+/// Runs a task in its own thread after changes, and again when the task requests it. Changes that
+/// arrive close together cause one run.
 public final class ControlLoop implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ControlLoop.class);

@@ -2,7 +2,7 @@ package io.kvorum.localkube.control;
 
 import java.time.Duration;
 
-/// Makes one kind of thing come true: looks at all objects, and does what is missing.
+/// Reconciles one kind of object: reads all of them and makes the missing changes.
 interface Controller {
 
   /// Nothing is due by time alone.

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/// The API as controllers use it: whole objects, under one field manager. What is gone meanwhile is
-/// no failure to them.
+/// The controllers' API client. It writes whole objects under one field manager, and ignores
+/// objects that were deleted in the meantime.
 final class ControllerClient {
 
   private static final WriteOptions OPTIONS = WriteOptions.of("kube-controller-manager");

@@ -5,8 +5,8 @@ import io.kvorum.localkube.store.ObjectKey;
 import java.time.Duration;
 import java.util.List;
 
-/// All controllers, in one loop: each change leads to one look by each of them, which is cheap at
-/// the size of one machine.
+/// Runs all controllers in one loop. Every change triggers each of them once, which is cheap for
+/// one machine.
 public final class Controllers implements AutoCloseable {
 
   private final List<Controller> all;

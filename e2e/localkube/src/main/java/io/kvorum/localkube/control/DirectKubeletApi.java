@@ -18,7 +18,7 @@ import java.util.function.BinaryOperator;
 import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 
-/// The API as the kubelet sees it.
+/// The kubelet's client, which calls the API in the same process.
 public final class DirectKubeletApi implements KubeletApi {
 
   private static final WriteOptions OPTIONS = WriteOptions.of("kubelet");

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 
-/// Writes which Pods stand behind each Service: as Endpoints, and as an EndpointSlice.
+/// Maintains the Endpoints and the EndpointSlice of each Service.
 final class EndpointsController implements Controller {
 
   private static final String SLICES = "endpointslices.discovery.k8s.io";

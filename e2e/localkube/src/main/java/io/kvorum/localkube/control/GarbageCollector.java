@@ -13,8 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Deletes what belongs to objects that are gone, and does what their deletion asked for:
-/// dependents first (foreground), or dependents set free (orphan).
+/// Deletes objects whose owners are gone, and implements foreground and orphan deletion.
 final class GarbageCollector implements Controller {
 
   private static final String FOREGROUND = "foregroundDeletion";

@@ -7,8 +7,8 @@ import io.kvorum.localkube.json.Json;
 import java.time.Duration;
 import java.time.Instant;
 
-/// Small duties: disruption budgets' numbers, volumes whose protection ends, claims whose volume is
-/// lost, events that are old.
+/// Updates the status of PodDisruptionBudgets, removes volume protection finalizers, marks claims
+/// as Lost, and expires old events.
 final class HousekeepingController implements Controller {
 
   /// Kubernetes keeps events for an hour, too.

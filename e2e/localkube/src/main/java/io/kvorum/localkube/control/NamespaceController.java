@@ -9,7 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/// Empties namespaces and custom resource definitions that are being deleted, then lets them go.
+/// Deletes the contents of terminating namespaces and CRDs, then removes their finalizers.
 final class NamespaceController implements Controller {
 
   private static final String DEFINITIONS = "customresourcedefinitions.apiextensions.k8s.io";

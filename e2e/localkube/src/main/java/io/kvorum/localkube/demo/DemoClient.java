@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/// One member of the store, as a client talks to it.
+/// A client of one member.
 final class DemoClient implements AutoCloseable {
 
   private static final long CALL_SECONDS = 5;

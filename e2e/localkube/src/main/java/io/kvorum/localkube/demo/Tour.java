@@ -23,7 +23,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/// The scripted tour: each step must be seen to happen before the next begins.
+/// The steps of the tour. Each step is verified before the next one starts.
 final class Tour {
 
   private static final int KEYS = 1_000;
@@ -36,7 +36,7 @@ final class Tour {
   /// A step that takes longer than this has failed.
   private static final Duration BOUND = Duration.ofMinutes(4);
 
-  /// A step was not seen to happen.
+  /// A step did not reach its expected result.
   static final class StepFailedException extends Exception {
     StepFailedException(String what) {
       super(what);

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/// Hurts a local Kubernetes the way machines do. It runs in any process on the same machine.
+/// Injects machine failures into a local Kubernetes. Works from any process on the same machine.
 public final class Faults implements AutoCloseable {
 
   private static final long SIGNAL_SECONDS = 10;
@@ -56,8 +56,7 @@ public final class Faults implements AutoCloseable {
     client.mergePatch("/api/v1/nodes/" + node, patch);
   }
 
-  /// The volume of a claim is gone for good, with all in it: its folder and its PersistentVolume
-  /// vanish, the claim becomes Lost, and processes that used it are killed.
+  /// Destroys a claim's volume. Its directory and its PersistentVolume are deleted, the claim becomes Lost, and the processes that used it are killed.
   public void loseVolume(String namespace, String claim) throws IOException, InterruptedException {
     String path = "/api/v1/namespaces/" + namespace + "/persistentvolumeclaims/" + claim;
     ObjectNode found =

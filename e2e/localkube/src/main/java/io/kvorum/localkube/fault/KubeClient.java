@@ -24,7 +24,7 @@ import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/// The few requests that faults need, to the API that a kubeconfig names.
+/// A minimal API client for fault injection, configured by a kubeconfig.
 final class KubeClient implements AutoCloseable {
 
   private static final Duration BOUND = Duration.ofSeconds(30);

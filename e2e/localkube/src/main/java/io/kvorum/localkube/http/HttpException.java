@@ -1,6 +1,6 @@
 package io.kvorum.localkube.http;
 
-/// A request that is no proper HTTP; the connection ends with this answer.
+/// A malformed HTTP request. The server responds with this status and closes the connection.
 final class HttpException extends Exception {
 
   private final int code;

@@ -6,7 +6,7 @@ import java.io.OutputStream;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/// The answer to one request: sent whole, streamed, or turned into a WebSocket.
+/// Sends the response to one request: whole, as a stream, or as a WebSocket.
 public final class HttpResponder {
 
   private final HttpsConnection connection;

@@ -13,17 +13,17 @@ import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// An HTTPS server on loopback with a virtual thread for each connection.
+/// An HTTPS server with a virtual thread for each connection.
 ///
-/// Written here because watches are connections that stay open for hours, by the hundred, and must
-/// notice at once when a client goes; and because the fabric8 client watches over WebSockets.
+/// The JDK's server is not enough: a watch must notice at once that its client has disconnected,
+/// and the fabric8 client watches over WebSockets.
 public final class HttpServer implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(HttpServer.class);
 
   private static final int BACKLOG = 200;
 
-  /// More connections than this are no use of a Kubernetes for one machine.
+  /// Far more than one machine's clients need.
   private static final int MAX_CONNECTIONS = 5_000;
 
   /// Answers requests.
@@ -69,7 +69,7 @@ public final class HttpServer implements AutoCloseable {
     try {
       new HttpsConnection(socket, handler).run();
     } catch (IOException e) {
-      // The client left before it said anything.
+      // The client disconnected before its first request.
     } finally {
       open.remove(socket);
     }

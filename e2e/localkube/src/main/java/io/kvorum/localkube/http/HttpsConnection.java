@@ -16,12 +16,12 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// One client's connection: requests one after the other, HTTP/1.1 with keep-alive.
+/// One client connection. Reads HTTP/1.1 requests one at a time, with keep-alive.
 final class HttpsConnection implements Runnable {
 
   static final Charset HEAD_CHARSET = StandardCharsets.ISO_8859_1;
 
-  /// kubectl's largest honest URLs and headers are far below this.
+  /// Far more than kubectl's longest URLs and headers.
   private static final int MAX_LINE_BYTES = 64 << 10;
 
   private static final int MAX_HEADERS = 200;
@@ -57,7 +57,7 @@ final class HttpsConnection implements Runnable {
         more = serveOne();
       }
     } catch (IOException e) {
-      // The client is gone, or was idle too long: nobody is left to tell.
+      // The client disconnected or was idle too long.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

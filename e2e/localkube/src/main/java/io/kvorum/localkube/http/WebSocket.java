@@ -7,7 +7,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 
-/// The server's side of a WebSocket that sends text: how the fabric8 client watches.
+/// The server side of a WebSocket that sends text messages. The fabric8 client watches this way.
 final class WebSocket extends MessageStream {
 
   private static final String MAGIC = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";

@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// What an image name stands for on this machine.
+/// Maps image names to local programs.
 public final class ImageCatalogue {
 
   /// A program in place of an image.

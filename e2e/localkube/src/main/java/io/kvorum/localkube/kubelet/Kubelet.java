@@ -11,9 +11,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// All nodes of the embedded cluster: schedules Pods, provides volumes, and runs a worker for each
-/// Pod. Every change of what it watches leads to one look at everything, which is cheap at the size
-/// of one machine and leaves nothing to be forgotten.
+/// One kubelet for all nodes. It schedules Pods, provisions volumes, and runs a worker for each
+/// Pod. Every change triggers a full sync, which is cheap for one machine and cannot miss anything.
 public final class Kubelet implements AutoCloseable {
 
   private static final Duration SHUTDOWN_BOUND = Duration.ofSeconds(40);

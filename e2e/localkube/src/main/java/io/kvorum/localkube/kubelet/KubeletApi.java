@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/// What the kubelet reads and writes of the API. Objects handed out are shared: copy before change.
+/// The API operations that the kubelet needs. Returned objects are shared: copy one before changing
+/// it.
 public interface KubeletApi {
 
   /// All objects of a resource (`pods`, `nodes`, ...), in all namespaces.

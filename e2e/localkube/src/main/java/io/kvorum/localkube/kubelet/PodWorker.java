@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Brings one Pod from its spec to its end, in a thread of its own: looks at the Pod and at its
-/// processes, does what is due, writes the status, and waits to be woken.
+/// Runs one Pod in its own thread: compares the spec with the processes, acts, writes the status,
+/// and waits for the next change.
 final class PodWorker {
 
   private static final Logger LOG = LoggerFactory.getLogger(PodWorker.class);

@@ -6,7 +6,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// A reader of changes at its own pace. One that falls too far behind is cut off and starts anew.
+/// Delivers the store's changes to one reader. A reader that falls too far behind is cut off and
+/// must list again.
 public final class StoreWatch implements AutoCloseable {
 
   /// A reader that is this many changes behind costs more memory than a fresh list.

@@ -1,6 +1,6 @@
 package io.kvorum.localkube.store;
 
-/// How a write ended.
+/// The result of a write.
 public sealed interface WriteResult {
 
   /// It is done, and on disk.

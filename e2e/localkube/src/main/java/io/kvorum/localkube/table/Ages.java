@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 
-/// How long ago something was, as kubectl's users read it: `45s`, `3m20s`, `2d4h`.
+/// Formats an age as kubectl does: `45s`, `3m20s`, `2d4h`.
 final class Ages {
 
   private Ages() {}

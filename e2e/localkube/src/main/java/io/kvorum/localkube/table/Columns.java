@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// Which columns kubectl shows for which resource.
+/// The columns that `kubectl get` shows for each resource.
 final class Columns {
 
   private static final Map<String, String> ACCESS_MODES =

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import java.util.List;
 
-/// How `kubectl get pods` sums up a Pod.
+/// The columns of `kubectl get pods`.
 final class PodColumns {
 
   private PodColumns() {}
@@ -36,7 +36,7 @@ final class PodColumns {
     return ready + "/" + Json.items(pod, "spec", "containers").size();
   }
 
-  /// The phase, or what says more: a reason, a waiting or ended container, the deletion.
+  /// The phase, unless a reason, a container's state or the deletion is more specific.
   static String status(ObjectNode pod) {
     if (Json.has(pod, "metadata", "deletionTimestamp")) {
       return Json.text(pod, "status", "reason").equals("NodeLost") ? "Unknown" : "Terminating";

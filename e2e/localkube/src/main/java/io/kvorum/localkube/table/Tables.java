@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import java.util.List;
 
-/// Objects as `kubectl get` prints them.
+/// Builds the Table objects that `kubectl get` prints.
 public final class Tables {
 
   private Tables() {}

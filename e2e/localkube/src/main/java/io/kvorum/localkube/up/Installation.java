@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// Puts the operator and the sample cluster of this project into a local Kubernetes.
+/// Installs this project's operator and sample cluster in a local Kubernetes.
 public final class Installation {
 
   private static final String MANAGER = "kvorum-up";

@@ -5,7 +5,7 @@ import io.kvorum.localkube.json.Json;
 import java.nio.file.Path;
 import java.util.List;
 
-/// What to do next, once everything runs.
+/// The endpoints and suggested commands that `up` prints when it is ready.
 final class NextSteps {
 
   private static final String CLIENT_PORT = ":2379";

@@ -14,8 +14,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/// Tells on the terminal what happens, one line for each thing that is new, with the seconds since
-/// the start.
+/// Prints one line for each change during start-up, with the elapsed time.
 public final class StartupProgress {
 
   private static final long LOOK_MILLIS = 500;
