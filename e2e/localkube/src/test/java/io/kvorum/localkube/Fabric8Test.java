@@ -1,7 +1,5 @@
 package io.kvorum.localkube;
 
-import io.kvorum.localkube.cluster.LocalKube;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,6 +19,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
 import io.fabric8.kubernetes.client.informers.ResourceEventHandler;
 import io.fabric8.kubernetes.client.informers.SharedIndexInformer;
+import io.kvorum.localkube.cluster.LocalKube;
 import io.kvorum.testkit.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,6 @@
 package io.kvorum.localkube;
 
 import io.kvorum.localkube.cluster.LocalKube;
-
 import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.Program;
 import java.nio.file.Files;

@@ -63,7 +63,8 @@ final class Debian {
     }
     Listing listing = listings.get(name);
     if (listing == null) {
-      throw new ImageBuildException("%s has no package %s for %s".formatted(mirror, name, platform));
+      throw new ImageBuildException(
+          "%s has no package %s for %s".formatted(mirror, name, platform));
     }
     Path file = downloads.resolve(name + "_" + platform + ".deb");
     if (!fits(file, listing)) {
@@ -74,7 +75,8 @@ final class Debian {
         throw unreachable(url, e);
       }
       if (!fits(file, listing)) {
-        throw new ImageBuildException(url + " does not have the checksum listed in the mirror's index");
+        throw new ImageBuildException(
+            url + " does not have the checksum listed in the mirror's index");
       }
     }
     return new DebianPackage(name, listing.paragraph(), file);

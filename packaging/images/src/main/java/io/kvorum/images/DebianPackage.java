@@ -38,7 +38,8 @@ record DebianPackage(String name, String description, Path file) {
       }
       Path linked = target.resolveSibling(entry.getLinkName()).normalize();
       if (!target.startsWith(folder) || !linked.startsWith(folder)) {
-        throw new ImageBuildException(file + " has an entry that leads outside the target directory: " + entry.getName());
+        throw new ImageBuildException(
+            file + " has an entry that leads outside the target directory: " + entry.getName());
       }
       if (entry.isSymbolicLink()) {
         Files.createDirectories(target.getParent());

@@ -176,7 +176,11 @@ public final class Main implements Callable<Integer> {
     Training possible = platform.isThisMachine() ? training : Training.NONE;
     for (Image image : images) {
       Archive archive = archive(image, platform);
-      tell(platform + ": building " + image + (possible == Training.NONE ? "" : ", with start-up caches"));
+      tell(
+          platform
+              + ": building "
+              + image
+              + (possible == Training.NONE ? "" : ", with start-up caches"));
       Files.deleteIfExists(archive.file());
       Folders.delete(archive.root());
       Folders.copy(shared, archive.root());
@@ -198,7 +202,8 @@ public final class Main implements Callable<Integer> {
         Archive archive = archive(image, platform);
         Path file = archive.file();
         if (Files.notExists(file)) {
-          throw new ImageBuildException(file + " does not exist. Build it, or exclude it with --platform");
+          throw new ImageBuildException(
+              file + " does not exist. Build it, or exclude it with --platform");
         }
         Path here = Path.of("").toAbsolutePath();
         Path shown = file.startsWith(here) ? here.relativize(file) : file;
@@ -223,7 +228,8 @@ public final class Main implements Callable<Integer> {
       return ImageReference.parse(prefix.replaceFirst("/$", "") + "/" + image + ":" + version);
     } catch (InvalidImageReferenceException e) {
       throw new ImageBuildException(
-          "--push takes a registry and a prefix, such as registry.example.org/team, not " + prefix, e);
+          "--push takes a registry and a prefix, such as registry.example.org/team, not " + prefix,
+          e);
     }
   }
 

@@ -131,6 +131,7 @@ record ProgramFiles(Path project, Path built) {
     words.add(project.resolve("packaging/images/finish.sh").toString());
     words.addAll(List.of(root.toString(), "/" + Image.HOME, training.toString()));
     words.addAll(image.programs());
-    Subprocess.run("create the start-up caches of " + image + " (--training none skips them)", words);
+    Subprocess.run(
+        "create the start-up caches of " + image + " (--training none skips them)", words);
   }
 }

@@ -88,7 +88,8 @@ final class SystemFiles {
       }
       store.store(out, null);
     } catch (GeneralSecurityException e) {
-      throw new ImageBuildException("cannot read the certificates of Debian's ca-certificates: " + e, e);
+      throw new ImageBuildException(
+          "cannot read the certificates of Debian's ca-certificates: " + e, e);
     }
     Folders.delete(root.resolve(AUTHORITIES));
   }
@@ -113,7 +114,8 @@ final class SystemFiles {
               .filter(line -> line.contains(" => ") && !line.contains(" => " + root))
               .findFirst();
       if (foreign.isPresent()) {
-        throw new ImageBuildException("cannot " + task + ", which lack " + foreign.get().strip() + remedy);
+        throw new ImageBuildException(
+            "cannot " + task + ", which lack " + foreign.get().strip() + remedy);
       }
     }
   }

@@ -65,7 +65,8 @@ record Procfile(Path file, List<Entry> entries) {
   List<Entry> select(String name) throws LauncherException {
     List<Entry> selected =
         entries.stream()
-            .filter(each -> name.isEmpty() || name.equals(each.name()) || name.equals(each.member()))
+            .filter(
+                each -> name.isEmpty() || name.equals(each.name()) || name.equals(each.member()))
             .toList();
     if (selected.isEmpty()) {
       throw new LauncherException(

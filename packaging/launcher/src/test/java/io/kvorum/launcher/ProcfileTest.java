@@ -18,7 +18,8 @@ final class ProcfileTest {
 
   @Test
   void entry_isSelectedByItsNameOrItsMember() throws IOException {
-    Procfile procfile = read("# comment\n\none: %s\ntwo: %s".formatted(COMMAND, "--name b " + COMMAND));
+    Procfile procfile =
+        read("# comment\n\none: %s\ntwo: %s".formatted(COMMAND, "--name b " + COMMAND));
 
     assertThat(procfile.select("")).hasSize(2);
     assertThat(procfile.select("one"))

@@ -25,7 +25,8 @@ final class AdmissionRules {
   private final CrdRules definitions = new CrdRules();
   private final Map<String, KindRules> kinds;
 
-  AdmissionRules(ObjectStore store, ResourceCatalogue catalogue, BinaryOperator<String> serviceAddresses) {
+  AdmissionRules(
+      ObjectStore store, ResourceCatalogue catalogue, BinaryOperator<String> serviceAddresses) {
     this.store = store;
     this.catalogue = catalogue;
     this.kinds =

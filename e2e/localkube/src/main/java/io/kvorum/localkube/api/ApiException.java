@@ -1,10 +1,9 @@
 package io.kvorum.localkube.api;
 
-import io.kvorum.localkube.patch.ManagedFields.Conflict;
-
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.patch.ManagedFields.Conflict;
 import io.kvorum.localkube.schema.FieldError;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -169,7 +168,7 @@ public final class ApiException extends RuntimeException {
   }
 
   public static ApiException invalid(ResourceType type, String name, List<FieldError> errors) {
-ObjectNode details = details(type, name).put("kind", type.kind());
+    ObjectNode details = details(type, name).put("kind", type.kind());
     ArrayNode causes = details.putArray("causes");
     for (FieldError error : errors) {
       causes

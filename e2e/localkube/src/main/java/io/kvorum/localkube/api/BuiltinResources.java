@@ -98,7 +98,8 @@ final class BuiltinResources {
 
   private static Schema schema(String group, String kind) {
     if (!kind.equals("CustomResourceDefinition")) {
-      return BuiltinTypes.type((group.isEmpty() ? "core" : group.split("\\.", 2)[0]) + ".v1." + kind);
+      return BuiltinTypes.type(
+          (group.isEmpty() ? "core" : group.split("\\.", 2)[0]) + ".v1." + kind);
     }
     // The spec of a CRD is left open here. CrdRules validates it.
     return Schema.ANYTHING

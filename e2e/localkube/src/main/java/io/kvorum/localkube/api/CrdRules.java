@@ -37,7 +37,7 @@ final class CrdRules implements KindRules {
 
   /// Fills in the names and marks the CRD as Established, which is immediate here.
   @Override
-public void prepare(ObjectNode definition) {
+  public void prepare(ObjectNode definition) {
     ObjectNode names = Json.with(definition, "spec", "names");
     String kind = Json.text(names, "kind");
     if (!names.has("singular")) {

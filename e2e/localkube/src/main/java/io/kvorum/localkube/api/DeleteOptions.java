@@ -25,8 +25,6 @@ public record DeleteOptions(
     ORPHAN
   }
 
-  
-
   /// Deletes the object with this UID, without a grace period.
   public static DeleteOptions now(String uid) {
     return new DeleteOptions(0L, Propagation.BACKGROUND, uid, "", false);
@@ -59,7 +57,9 @@ public record DeleteOptions(
       case "Orphan" -> Propagation.ORPHAN;
       default ->
           throw ApiException.badRequest(
-              "propagationPolicy \"" + text + "\": supported values are Background, Foreground, Orphan");
+              "propagationPolicy \""
+                  + text
+                  + "\": supported values are Background, Foreground, Orphan");
     };
   }
 }

@@ -1,14 +1,12 @@
 package io.kvorum.localkube.api;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.store.ObjectStore;
-import io.kvorum.localkube.store.WriteResult;
 import io.kvorum.localkube.store.StoredObject;
+import io.kvorum.localkube.store.WriteResult;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.List;
 
 /// Deletes an object, or sets its deletionTimestamp if it has finalizers or a grace period.
 final class Deletion {
@@ -36,7 +34,8 @@ final class Deletion {
               .get(target.key())
               .orElseThrow(() -> ApiException.notFound(target.type(), target.name()));
       target.checkPrecondition("UID", options.uid(), live.uid());
-      target.checkPrecondition("ResourceVersion", options.resourceVersion(), Long.toString(live.version()));
+      target.checkPrecondition(
+          "ResourceVersion", options.resourceVersion(), Long.toString(live.version()));
       ObjectNode marked = marked(live.object().deepCopy(), target, options);
       boolean gone = isComplete(marked);
       if (options.dryRun() || (!gone && Json.same(marked, live.object()))) {
@@ -111,6 +110,4 @@ final class Deletion {
       Metadata.addFinalizer(metadata, "customresourcecleanup.apiextensions.k8s.io");
     }
   }
-
-  
 }

@@ -22,7 +22,9 @@ public final class Disruptions {
     String namespace = Json.text(pod, "metadata", "namespace");
     for (ObjectNode each : api.all(api.type("poddisruptionbudgets.policy"), namespace)) {
       boolean covers = Selector.ofObject(each.path("spec").path("selector")).selects(pod);
-      if (covers && !(tolerates(each) && !Json.condition(pod, "Ready")) && budget(each).allowed() <= 0) {
+      if (covers
+          && !(tolerates(each) && !Json.condition(pod, "Ready"))
+          && budget(each).allowed() <= 0) {
         throw ApiException.tooManyRequests(
             "Cannot evict pod as it would violate the pod's disruption budget "
                 + Json.text(each, "metadata", "name")
@@ -44,7 +46,8 @@ public final class Disruptions {
     long expected = pods.size();
     long healthy =
         pods.stream()
-            .filter(pod -> Json.condition(pod, "Ready") && !Json.has(pod, "metadata", "deletionTimestamp"))
+            .filter(pod ->
+                Json.condition(pod, "Ready") && !Json.has(pod, "metadata", "deletionTimestamp"))
             .count();
     JsonNode most = Json.at(budget, "spec", "maxUnavailable");
     long desired =
@@ -61,6 +64,4 @@ public final class Disruptions {
         ? (Long.parseLong(text.substring(0, text.length() - 1)) * whole + 99) / 100
         : Long.parseLong(text);
   }
-
-  
 }

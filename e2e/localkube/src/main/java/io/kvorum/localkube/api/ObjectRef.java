@@ -1,9 +1,7 @@
 package io.kvorum.localkube.api;
 
-import io.kvorum.localkube.json.Json;
-
 import com.fasterxml.jackson.databind.node.ObjectNode;
-
+import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.store.ObjectKey;
 
 /// Identifies an object, or one of its subresources.
@@ -16,14 +14,21 @@ public record ObjectRef(ResourceType type, String namespace, String name, String
 
   /// Refers to an existing object as a whole.
   public static ObjectRef of(ResourceType type, ObjectNode object) {
-    return new ObjectRef(type, Json.text(object, "metadata", "namespace"), Json.text(object, "metadata", "name"), "");
+    return new ObjectRef(
+        type,
+        Json.text(object, "metadata", "namespace"),
+        Json.text(object, "metadata", "name"),
+        "");
   }
 
   /// Throws a conflict if the client expects another value of a metadata field. "" expects none.
   void checkPrecondition(String field, String expected, String actual) {
     if (!expected.isEmpty() && !expected.equals(actual)) {
-      throw ApiException.conflict(type, name,
-          "Precondition failed: %1$s in precondition: %2$s, %1$s in object meta: %3$s".formatted(field, expected, actual));
+      throw ApiException.conflict(
+          type,
+          name,
+          "Precondition failed: %1$s in precondition: %2$s, %1$s in object meta: %3$s"
+              .formatted(field, expected, actual));
     }
   }
 

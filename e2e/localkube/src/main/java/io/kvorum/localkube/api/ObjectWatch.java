@@ -3,8 +3,8 @@ package io.kvorum.localkube.api;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.store.ObjectChange;
-import io.kvorum.localkube.store.StoredObject;
 import io.kvorum.localkube.store.StoreWatch;
+import io.kvorum.localkube.store.StoredObject;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -27,7 +27,12 @@ public final class ObjectWatch implements AutoCloseable {
   private final Deque<Event> first = new ArrayDeque<>();
   private long seen;
 
-  ObjectWatch(StoreWatch watch, ResourceType type, Selector selector, List<StoredObject> present, long seen) {
+  ObjectWatch(
+      StoreWatch watch,
+      ResourceType type,
+      Selector selector,
+      List<StoredObject> present,
+      long seen) {
     this.watch = watch;
     this.type = type;
     this.selector = selector;

@@ -5,8 +5,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.store.ObjectKey;
 import io.kvorum.localkube.store.ObjectStore;
-import io.kvorum.localkube.store.StoredObject;
 import io.kvorum.localkube.store.StoreWatch;
+import io.kvorum.localkube.store.StoredObject;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -54,7 +54,9 @@ public final class ResourceApi {
 
   /// All objects of a type in a namespace, or ("") in all; for controllers.
   public List<ObjectNode> all(ResourceType type, String namespace) {
-    return store.list(type.storage(), namespace).items().stream().map(StoredObject::object).toList();
+    return store.list(type.storage(), namespace).items().stream()
+        .map(StoredObject::object)
+        .toList();
   }
 
   /// A list as a client asks for it.
@@ -170,12 +172,14 @@ public final class ResourceApi {
   }
 
   /// Changes an object by a function of its present state; for controllers.
-  public ObjectNode modify(ObjectRef target, UnaryOperator<ObjectNode> change, WriteOptions options) {
+  public ObjectNode modify(
+      ObjectRef target, UnaryOperator<ObjectNode> change, WriteOptions options) {
     return writes.modify(target, change, options);
   }
 
   /// Like `modify`, but also writes the status, and skips the [KindRules].
-  public ObjectNode rewrite(ObjectRef target, UnaryOperator<ObjectNode> change, WriteOptions options) {
+  public ObjectNode rewrite(
+      ObjectRef target, UnaryOperator<ObjectNode> change, WriteOptions options) {
     var whole = new ObjectRef(target.type(), target.namespace(), target.name(), ObjectRef.WHOLE);
     return writes.modify(whole, change, options);
   }

@@ -12,8 +12,6 @@ import java.util.regex.Pattern;
 /// A label selector and a field selector. An object must meet all their requirements.
 public final class Selector {
 
-  
-
   private static final Pattern SET_BASED =
       Pattern.compile("([^\\s!=]+)\\s+(in|notin)\\s*\\(([^)]*)\\)");
   private static final Pattern EQUALITY = Pattern.compile("([^\\s!=]+)\\s*(==|=|!=)\\s*([^\\s]*)");

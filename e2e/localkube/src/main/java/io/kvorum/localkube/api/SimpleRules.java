@@ -23,10 +23,10 @@ final class SimpleRules {
       Json.with(namespace, "spec").set("finalizers", Json.strings(List.of("kubernetes")));
       namespace.putObject("status").put("phase", "Active");
       prepare(namespace);
-}
+    }
 
-@Override
-public void prepare(ObjectNode namespace) {
+    @Override
+    public void prepare(ObjectNode namespace) {
       Json.with(namespace, "metadata", "labels")
           .put("kubernetes.io/metadata.name", Json.text(namespace, "metadata", "name"));
     }
@@ -35,7 +35,7 @@ public void prepare(ObjectNode namespace) {
   /// Secrets store `stringData` encoded. Secrets and ConfigMaps can be immutable.
   static final class Data implements KindRules {
     @Override
-public void prepare(ObjectNode object) {
+    public void prepare(ObjectNode object) {
       if (!Json.text(object, "kind").equals("Secret")) {
         return;
       }
@@ -86,7 +86,7 @@ public void prepare(ObjectNode object) {
     private static final String GROUP = "rbac.authorization.k8s.io";
 
     @Override
-public void prepare(ObjectNode binding) {
+    public void prepare(ObjectNode binding) {
       if (Json.text(binding, "roleRef", "apiGroup").isEmpty()) {
         Json.with(binding, "roleRef").put("apiGroup", GROUP);
       }

@@ -1,14 +1,12 @@
 package io.kvorum.localkube.api;
 
-import io.kvorum.localkube.store.ObjectKey;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.schema.FieldError;
 import io.kvorum.localkube.schema.Quantity;
+import io.kvorum.localkube.store.ObjectKey;
 import io.kvorum.localkube.store.ObjectStore;
-import io.kvorum.localkube.store.StoredObject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -92,8 +90,10 @@ final class VolumeRules {
 
     private boolean expandable(ObjectNode claim) {
       String name = Json.text(claim, "spec", "storageClassName");
-      return store.get(new ObjectKey("storageclasses.storage.k8s.io", "", name))
-          .filter(found -> Json.flag(found.object(), "allowVolumeExpansion")).isPresent();
+      return store
+          .get(new ObjectKey("storageclasses.storage.k8s.io", "", name))
+          .filter(found -> Json.flag(found.object(), "allowVolumeExpansion"))
+          .isPresent();
     }
 
     /// A claim may be given its volume, and may grow.
@@ -117,6 +117,4 @@ final class VolumeRules {
       volume.putObject("status").put("phase", "Available");
     }
   }
-
-  
 }

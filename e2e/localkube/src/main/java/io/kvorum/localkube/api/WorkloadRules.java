@@ -12,7 +12,7 @@ import java.util.List;
 final class WorkloadRules implements KindRules {
 
   @Override
-public void prepare(ObjectNode workload) {
+  public void prepare(ObjectNode workload) {
     PodRules.prepareSpec(Json.with(workload, "spec", "template", "spec"));
     JsonNode strategy = Json.at(workload, "spec", "strategy");
     if (strategy instanceof ObjectNode rolling

@@ -15,8 +15,8 @@ import io.kvorum.localkube.schema.FieldError;
 import io.kvorum.localkube.schema.Pruning;
 import io.kvorum.localkube.store.ObjectKey;
 import io.kvorum.localkube.store.ObjectStore;
-import io.kvorum.localkube.store.WriteResult;
 import io.kvorum.localkube.store.StoredObject;
+import io.kvorum.localkube.store.WriteResult;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -105,7 +105,8 @@ final class Writes {
     String name = Json.text(object, "metadata", "name");
     if (!name.equals(target.name())) {
       throw ApiException.badRequest(
-          "the name of the object (%s) does not match the name on the URL (%s)".formatted(name, target.name()));
+          "the name of the object (%s) does not match the name on the URL (%s)"
+              .formatted(name, target.name()));
     }
     checkNamespace(object, target.namespace());
     boolean versioned = Json.has(object, "metadata", "resourceVersion");
@@ -220,7 +221,11 @@ final class Writes {
   }
 
   private Optional<ObjectNode> applyOn(
-      StoredObject live, ObjectRef target, ObjectNode applied, boolean force, WriteOptions options) {
+      StoredObject live,
+      ObjectRef target,
+      ObjectNode applied,
+      boolean force,
+      WriteOptions options) {
     checkPreconditions(applied, live, target);
     Manager manager = manager(target.type(), target.subresource(), options);
     ObjectNode object = merged(live.object(), target, applied, manager, force);
@@ -262,7 +267,11 @@ final class Writes {
   }
 
   private Optional<ObjectNode> replace(
-      ObjectRef target, StoredObject live, ObjectNode object, WriteOptions options, boolean applied) {
+      ObjectRef target,
+      StoredObject live,
+      ObjectNode object,
+      WriteOptions options,
+      boolean applied) {
     ResourceType type = target.type();
     KindRules kind = rules.of(type);
     ObjectNode before = live.object();
@@ -347,14 +356,16 @@ final class Writes {
     }
   }
 
-  /// Checks the body's kind, and prunes its unknown fields: silently, with a warning, or with an error.
+  /// Checks the body's kind, and prunes its unknown fields: silently, with a warning, or with an
+  /// error.
   private static ObjectNode decode(ObjectNode object, ResourceType type, WriteOptions options) {
     String kind = Json.text(object, "kind");
     String version = Json.text(object, "apiVersion");
     if ((!kind.isEmpty() && !kind.equals(type.kind()))
         || (!version.isEmpty() && !version.equals(type.apiVersion()))) {
       throw ApiException.badRequest(
-          "the object provided is %s %s, but this request is for %s %s".formatted(version, kind, type.apiVersion(), type.kind()));
+          "the object provided is %s %s, but this request is for %s %s"
+              .formatted(version, kind, type.apiVersion(), type.kind()));
     }
     object.put("kind", type.kind());
     object.put("apiVersion", type.apiVersion());
@@ -372,7 +383,8 @@ final class Writes {
         if (!unknown.isEmpty()) {
           List<String> all = unknown.stream().map(Writes::unknownField).toList();
           throw ApiException.badRequest(
-              "%1$s in version \"%2$s\" cannot be handled as a %1$s: strict decoding error: %3$s".formatted(type.kind(), type.version(), String.join(", ", all)));
+              "%1$s in version \"%2$s\" cannot be handled as a %1$s: strict decoding error: %3$s"
+                  .formatted(type.kind(), type.version(), String.join(", ", all)));
         }
       }
     }

@@ -1,17 +1,16 @@
 package io.kvorum.localkube.apiserver;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.localkube.api.ApiException;
+import io.kvorum.localkube.api.ResourceApi;
+import io.kvorum.localkube.api.ResourceType;
+import io.kvorum.localkube.auth.Authorizer;
+import io.kvorum.localkube.auth.Authorizer.Attributes;
+import io.kvorum.localkube.auth.BearerTokens;
+import io.kvorum.localkube.auth.UserInfo;
 import io.kvorum.localkube.http.HttpRequest;
 import io.kvorum.localkube.http.HttpResponder;
 import io.kvorum.localkube.http.HttpServer;
-
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.localkube.api.ResourceApi;
-import io.kvorum.localkube.api.ApiException;
-import io.kvorum.localkube.auth.Authorizer;
-import io.kvorum.localkube.auth.Authorizer.Attributes;
-import io.kvorum.localkube.api.ResourceType;
-import io.kvorum.localkube.auth.BearerTokens;
-import io.kvorum.localkube.auth.UserInfo;
 import io.kvorum.localkube.json.Json;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -31,7 +30,8 @@ public final class ApiServer implements AutoCloseable {
 
   private static final Set<String> HEALTH = Set.of("healthz", "livez", "readyz");
 
-  private static final List<String> INDEX = List.of("/api", "/apis", "/healthz", "/livez", "/openapi/v2", "/openapi/v3", "/version");
+  private static final List<String> INDEX =
+      List.of("/api", "/apis", "/healthz", "/livez", "/openapi/v2", "/openapi/v3", "/version");
   private static final String OPENAPI_V2_PROTO =
       "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
 
@@ -147,7 +147,8 @@ public final class ApiServer implements AutoCloseable {
         || (path.size() > 3 && path.getFirst().equals("apis"));
   }
 
-  private ResourceRequest call(HttpRequest request, HttpResponder exchange, UserInfo user, List<String> path) {
+  private ResourceRequest call(
+      HttpRequest request, HttpResponder exchange, UserInfo user, List<String> path) {
     boolean core = path.getFirst().equals("api");
     String group = core ? "" : path.get(1);
     String version = path.get(core ? 1 : 2);
@@ -176,7 +177,7 @@ public final class ApiServer implements AutoCloseable {
       allow(call, "create");
     }
     if (ReviewHandler.answers(call)) {
-      call.respond( 201, reviews.answer(call));
+      call.respond(201, reviews.answer(call));
     } else if (call.subresource().isEmpty()) {
       objects.handle(call);
     } else {
@@ -202,7 +203,7 @@ public final class ApiServer implements AutoCloseable {
             call.name(),
             "");
     if (!authorizer.admits(user, wanted)) {
-      
+
       String where =
           wanted.namespace().isEmpty()
               ? " at the cluster scope"
@@ -210,7 +211,8 @@ public final class ApiServer implements AutoCloseable {
       throw ApiException.forbidden(
           call.type(),
           call.name(),
-          "User \"%s\" cannot %s resource \"%s\" in API group \"%s\"%s".formatted(user.name(), verb, wanted.fullResource(), wanted.group(), where));
+          "User \"%s\" cannot %s resource \"%s\" in API group \"%s\"%s"
+              .formatted(user.name(), verb, wanted.fullResource(), wanted.group(), where));
     }
   }
 

@@ -2,8 +2,8 @@ package io.kvorum.localkube.apiserver;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.localkube.api.ResourceApi;
 import io.kvorum.localkube.api.ApiException;
+import io.kvorum.localkube.api.ResourceApi;
 import io.kvorum.localkube.json.Json;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -24,7 +24,8 @@ final class LogHandler {
 
   private LogHandler() {}
 
-  static void serve(ResourceRequest call, ResourceApi api, PodLogs logs) throws IOException, InterruptedException {
+  static void serve(ResourceRequest call, ResourceApi api, PodLogs logs)
+      throws IOException, InterruptedException {
     if (!call.request().method().equals("GET")) {
       throw ApiException.methodNotAllowed();
     }
@@ -56,7 +57,8 @@ final class LogHandler {
             .toList();
     if (asked.isEmpty() && Json.items(pod, "spec", "containers").size() > 1) {
       throw ApiException.badRequest(
-          "a container name must be specified for pod %s, choose one of: %s".formatted(call.name(), names));
+          "a container name must be specified for pod %s, choose one of: %s"
+              .formatted(call.name(), names));
     }
     if (!asked.isEmpty() && !names.contains(asked)) {
       throw ApiException.badRequest("container " + asked + " is not valid for pod " + call.name());
@@ -72,10 +74,12 @@ final class LogHandler {
     }
     if (previous) {
       throw ApiException.badRequest(
-          "previous terminated container \"%s\" in pod \"%s\" not found".formatted(container, call.name()));
+          "previous terminated container \"%s\" in pod \"%s\" not found"
+              .formatted(container, call.name()));
     }
     throw ApiException.badRequest(
-        "container \"%s\" in pod \"%s\" is waiting to start: %s".formatted(container, call.name(), waiting(pod, container)));
+        "container \"%s\" in pod \"%s\" is waiting to start: %s"
+            .formatted(container, call.name(), waiting(pod, container)));
   }
 
   private static String waiting(ObjectNode pod, String container) {
@@ -90,9 +94,9 @@ final class LogHandler {
 
   /// The offset of the last `wanted` lines; 0 if `wanted` is negative.
   private static long start(RandomAccessFile in, int wanted) throws IOException {
-if (wanted < 0) {
-return 0;
-}
+    if (wanted < 0) {
+      return 0;
+    }
     byte[] buffer = new byte[BUFFER_BYTES];
     long end = in.length();
     long lines = 0;

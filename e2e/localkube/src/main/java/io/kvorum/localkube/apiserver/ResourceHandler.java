@@ -1,20 +1,16 @@
 package io.kvorum.localkube.apiserver;
 
-import java.util.ArrayList;
-
-import io.kvorum.localkube.http.HttpRequest;
-
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.localkube.api.ResourceApi;
 import io.kvorum.localkube.api.ApiException;
 import io.kvorum.localkube.api.DeleteOptions;
+import io.kvorum.localkube.api.ObjectRef;
 import io.kvorum.localkube.api.Page;
 import io.kvorum.localkube.api.Patch;
-import io.kvorum.localkube.api.ObjectRef;
-import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.api.ResourceApi;
+import io.kvorum.localkube.http.HttpRequest;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 
 /// Serves get, list, watch, create, update, patch and delete.
@@ -39,8 +35,7 @@ final class ResourceHandler {
       case "update" ->
           answer(call, 200, api.update(call.target(""), call.body(), call.writeOptions()));
       case "patch" -> answer(call, 200, patch(call, call.target("")));
-      case "delete" ->
-          call.respond( 200, api.delete(call.target(""), deletion(call)));
+      case "delete" -> call.respond(200, api.delete(call.target(""), deletion(call)));
       case "deletecollection" -> deleteAll(call);
       default -> throw ApiException.methodNotAllowed();
     }
@@ -48,16 +43,16 @@ final class ResourceHandler {
 
   private static void answer(ResourceRequest call, int code, ObjectNode object) throws IOException {
     ResponseFormat media = ResponseFormat.of(call.request());
-    call.respond( code, media.show(object, call.type(), call.request(), true));
+    call.respond(code, media.show(object, call.type(), call.request(), true));
   }
 
   private void list(ResourceRequest call) throws IOException {
     HttpRequest request = call.request();
-    
+
     boolean exact = request.parameter("resourceVersionMatch").equals("Exact");
-    
+
     String version = request.parameter("resourceVersion");
-Page page =
+    Page page =
         api.list(
             call.type(),
             call.namespace(),
@@ -65,7 +60,7 @@ Page page =
             request.number("limit", 0),
             request.parameter("continue"),
             exact && version.matches("\\d{1,18}") ? Long.parseLong(version) : 0);
-    call.respond( 200, ResponseFormat.of(request).show(page, call.type(), request));
+    call.respond(200, ResponseFormat.of(request).show(page, call.type(), request));
   }
 
   private void create(ResourceRequest call) throws IOException {
@@ -113,7 +108,7 @@ Page page =
     var items = new ArrayList<ObjectNode>();
     for (ObjectNode each : all) {
       try {
-api.delete(ObjectRef.of(call.type(), each), options);
+        api.delete(ObjectRef.of(call.type(), each), options);
         items.add(each);
       } catch (ApiException e) {
         if (e.code() != 404) {
@@ -122,6 +117,6 @@ api.delete(ObjectRef.of(call.type(), each), options);
       }
     }
     var deleted = new Page(api.version(), items, "", 0);
-call.respond(200, ResponseFormat.WHOLE.show(deleted, call.type(), call.request()));
+    call.respond(200, ResponseFormat.WHOLE.show(deleted, call.type(), call.request()));
   }
 }

@@ -1,17 +1,16 @@
 package io.kvorum.localkube.apiserver;
 
-import io.kvorum.localkube.http.HttpRequest;
-import io.kvorum.localkube.http.HttpResponder;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.api.ApiException;
+import io.kvorum.localkube.api.ObjectRef;
 import io.kvorum.localkube.api.ResourceType;
 import io.kvorum.localkube.api.Selector;
-import io.kvorum.localkube.api.ObjectRef;
-import io.kvorum.localkube.auth.UserInfo;
 import io.kvorum.localkube.api.WriteOptions;
 import io.kvorum.localkube.api.WriteOptions.UnknownFields;
+import io.kvorum.localkube.auth.UserInfo;
+import io.kvorum.localkube.http.HttpRequest;
+import io.kvorum.localkube.http.HttpResponder;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.json.Yaml;
 import io.kvorum.localkube.schema.BuiltinTypes;

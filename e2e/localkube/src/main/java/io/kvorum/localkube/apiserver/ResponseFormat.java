@@ -1,15 +1,14 @@
 package io.kvorum.localkube.apiserver;
 
-import io.kvorum.localkube.http.HttpRequest;
-import io.kvorum.localkube.http.HttpResponder;
-
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.api.ApiException;
 import io.kvorum.localkube.api.Page;
 import io.kvorum.localkube.api.ResourceType;
-import io.kvorum.localkube.table.Tables;
+import io.kvorum.localkube.http.HttpRequest;
+import io.kvorum.localkube.http.HttpResponder;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.table.Tables;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

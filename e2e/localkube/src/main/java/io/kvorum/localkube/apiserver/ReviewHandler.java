@@ -60,7 +60,9 @@ final class ReviewHandler {
                     Json.text(resource, "namespace"),
                     Json.text(resource, "name"),
                     "")
-                : Attributes.ofPath(Json.text(review, "spec", "nonResourceAttributes", "verb"), Json.text(review, "spec", "nonResourceAttributes", "path")));
+                : Attributes.ofPath(
+                    Json.text(review, "spec", "nonResourceAttributes", "verb"),
+                    Json.text(review, "spec", "nonResourceAttributes", "path")));
     status.put("allowed", allowed);
   }
 

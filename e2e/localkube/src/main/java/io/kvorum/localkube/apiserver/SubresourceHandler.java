@@ -1,11 +1,11 @@
 package io.kvorum.localkube.apiserver;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.localkube.api.ResourceApi;
 import io.kvorum.localkube.api.ApiException;
 import io.kvorum.localkube.api.DeleteOptions;
 import io.kvorum.localkube.api.Disruptions;
 import io.kvorum.localkube.api.ObjectRef;
+import io.kvorum.localkube.api.ResourceApi;
 import io.kvorum.localkube.auth.BearerTokens;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.patch.JsonPatch;
@@ -38,13 +38,13 @@ final class SubresourceHandler {
       throw ApiException.noSuchPath();
     }
     switch (call.subresource()) {
-      case "status" -> call.respond( 200, status(call));
-      case "scale" -> call.respond( 200, scale(call));
+      case "status" -> call.respond(200, status(call));
+      case "scale" -> call.respond(200, scale(call));
       case "log" -> LogHandler.serve(call, api, logs);
-      case "token" -> call.respond( 201, token(call));
-      case "eviction" -> call.respond( 201, evict(call));
-      case "binding" -> call.respond( 201, bind(call));
-      case "finalize" -> call.respond( 200, finalizers(call));
+      case "token" -> call.respond(201, token(call));
+      case "eviction" -> call.respond(201, evict(call));
+      case "binding" -> call.respond(201, bind(call));
+      case "finalize" -> call.respond(200, finalizers(call));
       case "exec", "attach", "portforward" ->
           throw ApiException.notImplemented(
               call.subresource()

@@ -1,13 +1,11 @@
 package io.kvorum.localkube.apiserver;
 
-import io.kvorum.localkube.http.HttpRequest;
-import io.kvorum.localkube.http.WebSocket;
-
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.localkube.api.ResourceApi;
 import io.kvorum.localkube.api.ApiException;
 import io.kvorum.localkube.api.ObjectWatch;
+import io.kvorum.localkube.api.ResourceApi;
 import io.kvorum.localkube.api.Selector;
+import io.kvorum.localkube.http.HttpRequest;
 import io.kvorum.localkube.json.Json;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -29,8 +27,6 @@ final class WatchHandler {
   /// How long an idle watch sleeps at most before it looks whether its client is still there.
   private static final long POLL_MILLIS = 30_000;
 
-  
-
   private final ResourceRequest call;
   private final ResponseFormat media;
   private final AtomicBoolean gone = new AtomicBoolean();
@@ -42,7 +38,8 @@ final class WatchHandler {
     this.media = ResponseFormat.of(call.request());
   }
 
-  static void serve(ResourceRequest call, ResourceApi api) throws IOException, InterruptedException {
+  static void serve(ResourceRequest call, ResourceApi api)
+      throws IOException, InterruptedException {
     new WatchHandler(call).run(api);
   }
 
@@ -127,7 +124,7 @@ final class WatchHandler {
 
   private long seconds() {
     int otherwise = MIN_SECONDS + ThreadLocalRandom.current().nextInt(MIN_SECONDS);
-return call.request().number("timeoutSeconds", otherwise);
+    return call.request().number("timeoutSeconds", otherwise);
   }
 
   private ObjectNode shown(ObjectNode object) {
@@ -146,7 +143,9 @@ return call.request().number("timeoutSeconds", otherwise);
     if (initialEnd) {
       metadata.putObject("annotations").put("k8s.io/initial-events-end", "true");
     }
-    return media == ResponseFormat.WHOLE ? object : media.show(object, call.type(), call.request(), false);
+    return media == ResponseFormat.WHOLE
+        ? object
+        : media.show(object, call.type(), call.request(), false);
   }
 
   private void send(OutputStream out, String type, ObjectNode object) throws IOException {

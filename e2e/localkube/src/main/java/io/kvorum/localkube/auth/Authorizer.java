@@ -67,7 +67,9 @@ public final class Authorizer {
   /// Like `allows`, but also writes the access log.
   public boolean admits(UserInfo user, Attributes wanted) {
     if (user.name().startsWith("system:serviceaccount:")) {
-      log("%s %s %s:%s\n".formatted(user.name(), wanted.verb(), wanted.group(), wanted.fullResource()));
+      log(
+          "%s %s %s:%s\n"
+              .formatted(user.name(), wanted.verb(), wanted.group(), wanted.fullResource()));
     }
     return allows(user, wanted);
   }
@@ -109,8 +111,6 @@ public final class Authorizer {
     }
     return rules;
   }
-
-  
 
   private static boolean names(ObjectNode binding, UserInfo user, String namespace) {
     for (JsonNode subject : Json.items(binding, "subjects")) {

@@ -1,9 +1,9 @@
 package io.kvorum.localkube.cluster;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kvorum.localkube.api.ObjectRef;
 import io.kvorum.localkube.api.ResourceApi;
 import io.kvorum.localkube.apiserver.PodLogs;
-import io.kvorum.localkube.api.ObjectRef;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.kubelet.Kubelet;
 import java.io.IOException;

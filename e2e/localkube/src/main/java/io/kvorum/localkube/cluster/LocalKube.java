@@ -2,17 +2,17 @@ package io.kvorum.localkube.cluster;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.localkube.api.ResourceApi;
-import io.kvorum.localkube.auth.Authorizer;
-import io.kvorum.localkube.api.Patch;
-import io.kvorum.localkube.api.ResourceType;
 import io.kvorum.localkube.api.ObjectRef;
-import io.kvorum.localkube.auth.BearerTokens;
+import io.kvorum.localkube.api.Patch;
+import io.kvorum.localkube.api.ResourceApi;
+import io.kvorum.localkube.api.ResourceType;
 import io.kvorum.localkube.api.WriteOptions;
-import io.kvorum.localkube.control.DirectKubeletApi;
-import io.kvorum.localkube.control.Controllers;
 import io.kvorum.localkube.apiserver.ApiServer;
 import io.kvorum.localkube.apiserver.ServingCertificate;
+import io.kvorum.localkube.auth.Authorizer;
+import io.kvorum.localkube.auth.BearerTokens;
+import io.kvorum.localkube.control.Controllers;
+import io.kvorum.localkube.control.DirectKubeletApi;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.kubelet.Addresses;
 import io.kvorum.localkube.kubelet.ImageCatalogue;
@@ -64,7 +64,9 @@ public final class LocalKube implements AutoCloseable {
     this.lock = FolderLock.take(folder.pid());
     this.store = new ObjectStore(folder.server("objects.journal"));
     this.addresses = new Addresses(folder.server("addresses"), new SplittableRandom());
-    this.api = new ResourceApi(store, (namespace, name) -> addresses.of("services/" + namespace, name, ""));
+    this.api =
+        new ResourceApi(
+            store, (namespace, name) -> addresses.of("services/" + namespace, name, ""));
     this.tokens = new BearerTokens(store, folder.server("token.key"));
     furnish();
     forgetReadiness();

@@ -28,7 +28,8 @@ public final class ControlLoop implements AutoCloseable {
   private volatile boolean closed;
 
   /// @param task returns how long it can wait for a change
-  public ControlLoop(String name, ResourceApi api, Predicate<ObjectKey> filter, Supplier<Duration> task) {
+  public ControlLoop(
+      String name, ResourceApi api, Predicate<ObjectKey> filter, Supplier<Duration> task) {
     this.api = api;
     this.filter = filter;
     this.task = task;

@@ -2,11 +2,11 @@ package io.kvorum.localkube.control;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.localkube.api.ResourceApi;
 import io.kvorum.localkube.api.ApiException;
 import io.kvorum.localkube.api.DeleteOptions;
-import io.kvorum.localkube.api.ResourceType;
 import io.kvorum.localkube.api.ObjectRef;
+import io.kvorum.localkube.api.ResourceApi;
+import io.kvorum.localkube.api.ResourceType;
 import io.kvorum.localkube.api.WriteOptions;
 import io.kvorum.localkube.json.Json;
 import java.time.Instant;
@@ -119,8 +119,6 @@ final class ControllerClient {
           return now;
         });
   }
-
-  
 
   static String name(JsonNode object) {
     return Json.text(object, "metadata", "name");

@@ -64,7 +64,10 @@ final class DeploymentController implements Controller {
     String name = ControllerClient.name(deployment) + "-" + hash;
     long last = sets.isEmpty() ? 0 : revision(sets.getLast());
     ObjectNode newest =
-        sets.stream().filter(set -> ControllerClient.name(set).equals(name)).findFirst().orElse(null);
+        sets.stream()
+            .filter(set -> ControllerClient.name(set).equals(name))
+            .findFirst()
+            .orElse(null);
     if (newest == null) {
       objects.create(SETS, set(deployment, name, hash, last + 1));
       annotate(RESOURCE, deployment, last + 1);

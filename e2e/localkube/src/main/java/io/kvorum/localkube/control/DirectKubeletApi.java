@@ -2,11 +2,11 @@ package io.kvorum.localkube.control;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.localkube.api.ResourceApi;
 import io.kvorum.localkube.api.ApiException;
 import io.kvorum.localkube.api.DeleteOptions;
-import io.kvorum.localkube.api.ResourceType;
 import io.kvorum.localkube.api.ObjectRef;
+import io.kvorum.localkube.api.ResourceApi;
+import io.kvorum.localkube.api.ResourceType;
 import io.kvorum.localkube.api.WriteOptions;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.kubelet.KubeletApi;
@@ -98,8 +98,12 @@ public final class DirectKubeletApi implements KubeletApi {
   /// Events of the same thing are one event with a count.
   @Override
   public void event(ObjectNode about, String type, String reason, String message) {
-    String namespace = ControllerClient.namespace(about).isEmpty() ? "default" : ControllerClient.namespace(about);
-    String name = ControllerClient.name(about) + "." + hash(ControllerClient.uid(about) + type + reason + message);
+    String namespace =
+        ControllerClient.namespace(about).isEmpty() ? "default" : ControllerClient.namespace(about);
+    String name =
+        ControllerClient.name(about)
+            + "."
+            + hash(ControllerClient.uid(about) + type + reason + message);
     var target = new ObjectRef(api.type("events"), namespace, name, "");
     try {
       if (api.find(target).isPresent()) {
@@ -141,7 +145,9 @@ public final class DirectKubeletApi implements KubeletApi {
     event.put("type", type).put("reason", reason).put("message", message);
     event.putObject("source").put("component", COMPONENT);
     event.put("reportingComponent", COMPONENT);
-    event.put("firstTimestamp", ControllerClient.now()).put("lastTimestamp", ControllerClient.now());
+    event
+        .put("firstTimestamp", ControllerClient.now())
+        .put("lastTimestamp", ControllerClient.now());
     event.put("count", 1);
     return event;
   }

@@ -3,7 +3,6 @@ package io.kvorum.localkube.control;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.localkube.api.Disruptions;
 import io.kvorum.localkube.api.Selector;
 import io.kvorum.localkube.json.Json;
 import java.time.Duration;
@@ -48,12 +47,15 @@ final class EndpointsController implements Controller {
   }
 
   private void put(String resource, ObjectNode service, String name, ObjectNode content) {
-    ObjectNode known = objects.get(resource, ControllerClient.namespace(service), name).orElse(null);
+    ObjectNode known =
+        objects.get(resource, ControllerClient.namespace(service), name).orElse(null);
     if (known == null) {
       ObjectNode object = content.deepCopy();
       ObjectNode metadata = object.putObject("metadata");
       metadata.put("name", name).put("namespace", ControllerClient.namespace(service));
-      metadata.putObject("labels").put("kubernetes.io/service-name", ControllerClient.name(service));
+      metadata
+          .putObject("labels")
+          .put("kubernetes.io/service-name", ControllerClient.name(service));
       metadata.putArray("ownerReferences").add(ControllerClient.controlledBy(service));
       objects.create(resource, object);
       return;
@@ -92,7 +94,8 @@ final class EndpointsController implements Controller {
 
   private static void hostname(ObjectNode service, ObjectNode pod, ObjectNode address) {
     String hostname = Json.text(pod, "spec", "hostname");
-    if (!hostname.isEmpty() && Json.text(pod, "spec", "subdomain").equals(ControllerClient.name(service))) {
+    if (!hostname.isEmpty()
+        && Json.text(pod, "spec", "subdomain").equals(ControllerClient.name(service))) {
       address.put("hostname", hostname);
     }
   }

@@ -61,8 +61,8 @@ final class HousekeepingController implements Controller {
                 "persistentvolumeclaims",
                 Json.text(volume, "spec", "claimRef", "namespace"),
                 Json.text(volume, "spec", "claimRef", "name"))
-            .filter(
-                claim -> ControllerClient.uid(claim).equals(Json.text(volume, "spec", "claimRef", "uid")))
+            .filter(claim ->
+                ControllerClient.uid(claim).equals(Json.text(volume, "spec", "claimRef", "uid")))
             .isPresent();
     if (ControllerClient.ending(volume) && !held) {
       objects.removeFinalizer(objects.api().type("persistentvolumes"), volume, VOLUME_PROTECTION);
@@ -90,7 +90,8 @@ final class HousekeepingController implements Controller {
     String seen = Json.text(event, "lastTimestamp");
     String at = seen.isEmpty() ? Json.text(event, "metadata", "creationTimestamp") : seen;
     if (Duration.between(Instant.parse(at), Instant.now()).compareTo(EVENT_LIFE) > 0) {
-      objects.delete(objects.api().type("events"), event, DeleteOptions.now(ControllerClient.uid(event)));
+      objects.delete(
+          objects.api().type("events"), event, DeleteOptions.now(ControllerClient.uid(event)));
     }
   }
 }

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.api.DeleteOptions;
 import io.kvorum.localkube.api.DeleteOptions.Propagation;
-import io.kvorum.localkube.api.Disruptions;
 import io.kvorum.localkube.json.Json;
 import java.time.Duration;
 import java.time.Instant;

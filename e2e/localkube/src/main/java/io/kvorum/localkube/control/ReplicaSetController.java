@@ -3,7 +3,6 @@ package io.kvorum.localkube.control;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.api.DeleteOptions.Propagation;
-import io.kvorum.localkube.api.Disruptions;
 import io.kvorum.localkube.api.Selector;
 import io.kvorum.localkube.json.Json;
 import java.time.Duration;
@@ -103,7 +102,7 @@ final class ReplicaSetController implements Controller {
   }
 
   private void report(ObjectNode set, List<ObjectNode> pods) {
-    long ready = pods.stream().filter(Disruptions::ready).count();
+    long ready = pods.stream().filter(pod -> Json.condition(pod, "Ready")).count();
     ObjectNode status = Json.object();
     status.put("replicas", pods.size());
     if (!pods.isEmpty()) {

@@ -2,10 +2,10 @@ package io.kvorum.localkube.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.localkube.cluster.LocalKube;
-import io.kvorum.localkube.api.ResourceType;
 import io.kvorum.localkube.api.ObjectRef;
+import io.kvorum.localkube.api.ResourceType;
 import io.kvorum.localkube.api.WriteOptions;
+import io.kvorum.localkube.cluster.LocalKube;
 import io.kvorum.localkube.fault.Faults;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.up.Installation;
@@ -75,7 +75,8 @@ final class Tour {
     step("read " + KEYS + " keys back from every member", this::readBack);
   }
 
-  private void step(String name, Action action) throws IOException, InterruptedException, StepFailedException {
+  private void step(String name, Action action)
+      throws IOException, InterruptedException, StepFailedException {
     out.println("\n" + name);
     out.flush();
     long start = System.nanoTime();
@@ -127,7 +128,8 @@ final class Tour {
         installation.members(cluster()).stream()
             .filter(each -> Json.text(each, "metadata", "name").equals(leader))
             .findFirst()
-            .orElseThrow(() -> new StepFailedException("the status names no leader among the members"));
+            .orElseThrow(
+                () -> new StepFailedException("the status names no leader among the members"));
     String claim =
         Json.items(pod, "spec", "volumes").stream()
             .map(each -> Json.text(each, "persistentVolumeClaim", "claimName"))
@@ -151,7 +153,8 @@ final class Tour {
       for (DemoClient client : clients) {
         Map<String, String> found = client.all(PREFIX);
         if (!found.equals(written)) {
-          throw new StepFailedException("a member returned " + found.size() + " keys that differ from those written");
+          throw new StepFailedException(
+              "a member returned " + found.size() + " keys that differ from those written");
         }
       }
     } finally {
@@ -160,7 +163,8 @@ final class Tour {
     progress.say("all " + clients.size() + " members returned all " + KEYS + " keys");
   }
 
-  private void await(String what, int members, String without) throws InterruptedException, StepFailedException {
+  private void await(String what, int members, String without)
+      throws InterruptedException, StepFailedException {
     boolean seen =
         progress.await(
             BOUND,
@@ -169,7 +173,8 @@ final class Tour {
                     && names().size() == members
                     && !names().contains(without));
     if (!seen) {
-      throw new StepFailedException("timed out after " + BOUND.toSeconds() + " s waiting until " + what);
+      throw new StepFailedException(
+          "timed out after " + BOUND.toSeconds() + " s waiting until " + what);
     }
     progress.say("members: " + String.join(" ", names()));
   }

@@ -56,13 +56,15 @@ public final class Faults implements AutoCloseable {
     client.mergePatch("/api/v1/nodes/" + node, patch);
   }
 
-  /// Destroys a claim's volume. Its directory and its PersistentVolume are deleted, the claim becomes Lost, and the processes that used it are killed.
+  /// Destroys a claim's volume. Its directory and its PersistentVolume are deleted, the claim
+  /// becomes Lost, and the processes that used it are killed.
   public void loseVolume(String namespace, String claim) throws IOException, InterruptedException {
     String path = "/api/v1/namespaces/" + namespace + "/persistentvolumeclaims/" + claim;
     ObjectNode found =
         client
             .get(path)
-            .orElseThrow(() -> new IOException("PVC " + claim + " not found in namespace " + namespace));
+            .orElseThrow(
+                () -> new IOException("PVC " + claim + " not found in namespace " + namespace));
     String volume = Json.text(found, "spec", "volumeName");
     if (volume.isEmpty()) {
       throw new IOException("PVC " + claim + " has no volume yet");
@@ -101,7 +103,8 @@ public final class Faults implements AutoCloseable {
     ObjectNode found =
         client
             .get("/api/v1/namespaces/" + namespace + "/pods/" + pod)
-            .orElseThrow(() -> new IOException("Pod " + pod + " not found in namespace " + namespace));
+            .orElseThrow(
+                () -> new IOException("Pod " + pod + " not found in namespace " + namespace));
     var pids = new ArrayList<Long>();
     for (JsonNode container : Json.items(found, "status", "containerStatuses")) {
       String id = Json.text(container, "containerID");

@@ -1,6 +1,5 @@
 package io.kvorum.localkube.http;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.LinkedHashMap;
@@ -94,7 +93,8 @@ public final class HttpResponder {
 
     @Override
     void send(OutputStream out, byte[] message) throws IOException {
-      out.write((Integer.toHexString(message.length) + "\r\n").getBytes(HttpsConnection.HEAD_CHARSET));
+      out.write(
+          (Integer.toHexString(message.length) + "\r\n").getBytes(HttpsConnection.HEAD_CHARSET));
       out.write(message);
       out.write("\r\n".getBytes(HttpsConnection.HEAD_CHARSET));
     }

@@ -6,7 +6,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.SocketException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.SSLContext;
@@ -28,14 +27,16 @@ public final class HttpServer implements AutoCloseable {
 
   /// Answers requests.
   public interface Handler {
-    void handle(HttpRequest request, HttpResponder exchange) throws IOException, InterruptedException;
+    void handle(HttpRequest request, HttpResponder exchange)
+        throws IOException, InterruptedException;
   }
 
   private final ServerSocket listener;
   private final Handler handler;
   private final Set<Socket> open = ConcurrentHashMap.newKeySet();
 
-  public HttpServer(SSLContext tls, InetAddress address, int port, Handler handler) throws IOException {
+  public HttpServer(SSLContext tls, InetAddress address, int port, Handler handler)
+      throws IOException {
     this.handler = handler;
     this.listener = tls.getServerSocketFactory().createServerSocket();
     listener.setReuseAddress(true);

@@ -16,8 +16,6 @@ final class WebSocket extends MessageStream {
   private static final int SHORT_LENGTH = 126;
   private static final int LONG_LENGTH = 127;
 
-  
-
   private WebSocket(OutputStream out) {
     super(out);
   }
@@ -50,13 +48,13 @@ final class WebSocket extends MessageStream {
   }
 
   @Override
-void send(OutputStream out, byte[] message) throws IOException {
-frame(out, TEXT, message);
+  void send(OutputStream out, byte[] message) throws IOException {
+    frame(out, TEXT, message);
   }
 
   @Override
-void end(OutputStream out) throws IOException {
-frame(out, CLOSE, new byte[] {3, (byte) 0xE8});
+  void end(OutputStream out) throws IOException {
+    frame(out, CLOSE, new byte[] {3, (byte) 0xE8});
   }
 
   private static void frame(OutputStream out, int type, byte[] payload) throws IOException {

@@ -287,7 +287,10 @@ final class PodWorker {
       refuse(
           run,
           "ImagePullBackOff",
-          "the local Kubernetes has no image " + image + "; supported images: " + site.images().known());
+          "the local Kubernetes has no image "
+              + image
+              + "; supported images: "
+              + site.images().known());
       return IDLE_LOOK;
     }
     try {

@@ -100,7 +100,8 @@ final class Provisioner {
           }
           return next;
         });
-    cluster.event(claim, "Normal", "ProvisioningSucceeded", "Successfully provisioned volume " + name);
+    cluster.event(
+        claim, "Normal", "ProvisioningSucceeded", "Successfully provisioned volume " + name);
   }
 
   /// A folder has no size of its own: what a claim asks for, it gets.

@@ -62,7 +62,9 @@ final class Scheduler {
         .<Choice>map(Node::new)
         .orElseGet(() ->
             new Unschedulable(
-                "0/" + nodes.size() + " nodes are available: no ready node matches the Pod's node selector and volumes"));
+                "0/"
+                    + nodes.size()
+                    + " nodes are available: no ready node matches the Pod's node selector and volumes"));
   }
 
   private static boolean accepts(ObjectNode node) {

@@ -106,7 +106,8 @@ final class Volumes {
       return;
     }
     Map<String, byte[]> entries =
-        ConfigEntries.all(place, resource, Json.text(source, nameField), Json.flag(source, "optional"));
+        ConfigEntries.all(
+            place, resource, Json.text(source, nameField), Json.flag(source, "optional"));
     var paths = new LinkedHashMap<String, String>();
     Json.items(source, "items")
         .forEach(item -> paths.put(Json.text(item, "key"), Json.text(item, "path")));

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /// @param version the version the store had afterwards
 /// @param before the object before, or null when it was created
 /// @param after the object after, or null when it was deleted
-public record ObjectChange(long version, @Nullable StoredObject before, @Nullable StoredObject after) {
+public record ObjectChange(
+    long version, @Nullable StoredObject before, @Nullable StoredObject after) {
 
   public ObjectKey key() {
     StoredObject either = after != null ? after : before;

@@ -7,10 +7,13 @@ import java.util.Comparator;
 /// @param resource `pods`, or with a group `storeclusters.kvorum.io`
 /// @param namespace the namespace, or "" for a cluster's own objects
 /// @param name the object's name
-public record ObjectKey(String resource, String namespace, String name) implements Comparable<ObjectKey> {
+public record ObjectKey(String resource, String namespace, String name)
+    implements Comparable<ObjectKey> {
 
   private static final Comparator<ObjectKey> ORDER =
-      Comparator.comparing(ObjectKey::resource).thenComparing(ObjectKey::namespace).thenComparing(ObjectKey::name);
+      Comparator.comparing(ObjectKey::resource)
+          .thenComparing(ObjectKey::namespace)
+          .thenComparing(ObjectKey::name);
 
   @Override
   public int compareTo(ObjectKey other) {

@@ -167,7 +167,8 @@ public final class ObjectStore implements AutoCloseable {
     return new WriteResult.Done(shown);
   }
 
-  private StoredObject commit(ObjectKey key, @Nullable StoredObject before, @Nullable ObjectNode object) {
+  private StoredObject commit(
+      ObjectKey key, @Nullable StoredObject before, @Nullable ObjectNode object) {
     long next = version + 1;
     StoredObject shown = stamped(key, next, object, before);
     journal.append(key, next, object);

@@ -2,15 +2,13 @@ package io.kvorum.localkube.table;
 
 import static io.kvorum.localkube.table.Column.orNone;
 
-import io.kvorum.localkube.api.ResourceType;
-import io.kvorum.localkube.api.Selector;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.localkube.api.ResourceType;
+import io.kvorum.localkube.api.Selector;
 import io.kvorum.localkube.json.Json;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -67,7 +65,9 @@ final class Columns {
           List.of(Column.NAME, Column.path("Holder", "spec", "holderIdentity"), Column.AGE);
       case "poddisruptionbudgets.policy" -> budgets();
       case "storageclasses.storage.k8s.io" -> storageClasses();
-      case "customresourcedefinitions.apiextensions.k8s.io", "roles.rbac.authorization.k8s.io", "clusterroles.rbac.authorization.k8s.io" ->
+      case "customresourcedefinitions.apiextensions.k8s.io",
+          "roles.rbac.authorization.k8s.io",
+          "clusterroles.rbac.authorization.k8s.io" ->
           List.of(Column.NAME, Column.path("Created At", "metadata", "creationTimestamp"));
       case "rolebindings.rbac.authorization.k8s.io",
           "clusterrolebindings.rbac.authorization.k8s.io" ->
@@ -233,14 +233,13 @@ final class Columns {
 
   private static Column containers(String name, String field) {
     return Column.of(
-            name,
-            o ->
-                join(Json.items(o, "spec", "template", "spec", "containers"), field))
+            name, o -> join(Json.items(o, "spec", "template", "spec", "containers"), field))
         .wide();
   }
 
   private static Column selector() {
-    return Column.of("Selector", o -> orNone(Selector.format(o.path("spec").path("selector")))).wide();
+    return Column.of("Selector", o -> orNone(Selector.format(o.path("spec").path("selector"))))
+        .wide();
   }
 
   private static List<Column> events(String about, String message) {
@@ -290,11 +289,7 @@ final class Columns {
     return List.of(
         Column.NAME,
         Column.path("AddressType", "addressType"),
-        Column.of(
-            "Ports",
-            o ->
-                orNone(
-                    join(Json.items(o, "ports"), "port"))),
+        Column.of("Ports", o -> orNone(join(Json.items(o, "ports"), "port"))),
         Column.of(
             "Endpoints",
             o ->
@@ -319,7 +314,9 @@ final class Columns {
   }
 
   private static String storageClassName(ObjectNode object) {
-    boolean isDefault = Json.text(object, "metadata", "annotations", "storageclass.kubernetes.io/is-default-class").equals("true");
+    boolean isDefault =
+        Json.text(object, "metadata", "annotations", "storageclass.kubernetes.io/is-default-class")
+            .equals("true");
     return Json.text(object, "metadata", "name") + (isDefault ? " (default)" : "");
   }
 

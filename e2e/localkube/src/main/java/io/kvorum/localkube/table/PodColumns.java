@@ -26,8 +26,6 @@ final class PodColumns {
         Column.of("Readiness Gates", _ -> "<none>").wide());
   }
 
-  
-
   private static String ready(ObjectNode pod) {
     long ready =
         Json.items(pod, "status", "containerStatuses").stream()

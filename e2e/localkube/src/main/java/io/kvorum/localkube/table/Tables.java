@@ -1,9 +1,8 @@
 package io.kvorum.localkube.table;
 
-import io.kvorum.localkube.api.ResourceType;
-
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.localkube.api.ResourceType;
 import io.kvorum.localkube.json.Json;
 import java.util.List;
 

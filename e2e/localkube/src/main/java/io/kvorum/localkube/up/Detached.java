@@ -53,11 +53,16 @@ final class Detached {
         return available ? 0 : 1;
       }
       if (ended) {
-        err.println("kvorum: the background process exited with code " + child.exitValue() + "; see " + log);
+        err.println(
+            "kvorum: the background process exited with code "
+                + child.exitValue()
+                + "; see "
+                + log);
         return 1;
       }
     }
-    err.println("kvorum: timed out while starting; see " + log + ", and stop it with './kvorum down'");
+    err.println(
+        "kvorum: timed out while starting; see " + log + ", and stop it with './kvorum down'");
     return 1;
   }
 

@@ -1,10 +1,10 @@
 package io.kvorum.localkube.up;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.localkube.cluster.LocalKube;
 import io.kvorum.localkube.api.ApiException;
 import io.kvorum.localkube.api.ResourceType;
 import io.kvorum.localkube.api.Selector;
+import io.kvorum.localkube.cluster.LocalKube;
 import io.kvorum.localkube.json.Json;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -81,8 +81,6 @@ public final class Installation {
   public List<ObjectNode> operatorPods() {
     return kubernetes.api().all(kubernetes.api().type("pods"), "kvorum-system");
   }
-
-  
 
   /// True when the cluster serves, and all members that its spec asks for are ready.
   public boolean settled(ObjectNode cluster) {

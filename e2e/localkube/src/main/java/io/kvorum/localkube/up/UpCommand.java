@@ -1,11 +1,10 @@
 package io.kvorum.localkube.up;
 
-import io.kvorum.localkube.json.Json;
-
 import io.kvorum.localkube.cluster.FolderLock;
 import io.kvorum.localkube.cluster.LocalKube;
 import io.kvorum.localkube.cluster.StateDir;
 import io.kvorum.localkube.cluster.StateOption;
+import io.kvorum.localkube.json.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.BindException;
@@ -52,9 +51,7 @@ public final class UpCommand implements Callable<Integer> {
       description = "Run in the background and return when ready. Stop it with './kvorum down'.")
   private boolean detach;
 
-  @Option(
-      names = "--no-sample",
-      description = "Install the operator, but not the sample cluster.")
+  @Option(names = "--no-sample", description = "Install the operator, but not the sample cluster.")
   private boolean noSample;
 
   @Option(
@@ -165,12 +162,13 @@ public final class UpCommand implements Callable<Integer> {
         progress.await(
             Duration.ofSeconds(waitSeconds),
             () ->
-                installation.operatorPods().stream()
-                        .anyMatch(pod -> Json.condition(pod, "Ready"))
+                installation.operatorPods().stream().anyMatch(pod -> Json.condition(pod, "Ready"))
                     && installation.clusters().stream().allMatch(installation::settled));
     if (!ready) {
       progress.say(
-          "not ready after " + waitSeconds + " s, still trying; see 'kubectl describe kvc' and 'kubectl get events'");
+          "not ready after "
+              + waitSeconds
+              + " s, still trying; see 'kubectl describe kvc' and 'kubectl get events'");
     }
     out().println(NextSteps.text(installation, kubernetes.kubeconfig(), "./kvorum"));
     out().println(Detached.isChild() ? "" : "Press Ctrl-C to stop. The data is kept.");

@@ -1,11 +1,10 @@
 package io.kvorum.suite.conformance;
 
-import io.kvorum.suite.docs.KnownDifferences;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.grpc.StatusRuntimeException;
+import io.kvorum.suite.docs.KnownDifferences;
 import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.Product;
 import io.kvorum.testkit.ProjectRoot;
@@ -177,7 +176,8 @@ final class ConformanceTest {
   }
 
   /// Leaves out steps as long as a difference remains.
-  private static List<SequenceStep> shrunk(List<SequenceStep> steps, Contestant ours) throws IOException {
+  private static List<SequenceStep> shrunk(List<SequenceStep> steps, Contestant ours)
+      throws IOException {
     List<SequenceStep> shortest = steps;
     boolean shorter = true;
     while (shorter) {

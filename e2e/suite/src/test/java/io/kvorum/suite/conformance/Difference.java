@@ -1,7 +1,5 @@
 package io.kvorum.suite.conformance;
 
-import io.kvorum.suite.docs.KnownDifferences;
-
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.kvorum.node.proto.etcd.AlarmResponse;
@@ -22,6 +20,7 @@ import io.kvorum.node.proto.etcd.ResponseOp;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.proto.mvcc.KeyValue;
+import io.kvorum.suite.docs.KnownDifferences;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -41,7 +40,8 @@ record Difference(SequenceStep step, String etcd, String kvorum) {
   private static final Pattern REFUSAL = Pattern.compile("[A-Z_]+: ");
 
   /// All differences of a run.
-  static List<Difference> between(List<SequenceStep> steps, Server.Observed etcd, Server.Observed kvorum) {
+  static List<Difference> between(
+      List<SequenceStep> steps, Server.Observed etcd, Server.Observed kvorum) {
     var differences = new ArrayList<Difference>();
     int watches = 0;
     for (int i = 0; i < steps.size(); i++) {

@@ -111,7 +111,8 @@ final class Generator {
       case 16 -> new SequenceStep.Call("Lease/LeaseGrant", grant());
       case 17 -> changed(new SequenceStep.Call("Lease/LeaseRevoke", revoke()));
       case 18 -> new SequenceStep.Call("Lease/LeaseTimeToLive", timeToLive());
-      case 19 -> new SequenceStep.Call("Lease/LeaseLeases", LeaseLeasesRequest.getDefaultInstance());
+      case 19 ->
+          new SequenceStep.Call("Lease/LeaseLeases", LeaseLeasesRequest.getDefaultInstance());
       case 20 -> new SequenceStep.Call("Maintenance/Alarm", alarm());
       case 21 ->
           new SequenceStep.Call(
@@ -119,7 +120,8 @@ final class Generator {
               LeaseKeepAliveRequest.newBuilder().setID(random.nextLong(1, LEASES + 2)).build());
       case 22, 23 -> membership();
       case 24 -> signedIn ? new SequenceStep.Call("KV/Range", range()) : maintenance();
-      default -> new SequenceStep.Call("Cluster/MemberList", MemberListRequest.getDefaultInstance());
+      default ->
+          new SequenceStep.Call("Cluster/MemberList", MemberListRequest.getDefaultInstance());
     };
   }
 
@@ -165,7 +167,8 @@ final class Generator {
 
   private SequenceStep.Call maintenance() {
     return switch (random.nextInt(4)) {
-      case 0 -> new SequenceStep.Call("Maintenance/Defragment", DefragmentRequest.getDefaultInstance());
+      case 0 ->
+          new SequenceStep.Call("Maintenance/Defragment", DefragmentRequest.getDefaultInstance());
       case 1 ->
           new SequenceStep.Call(
               "Maintenance/MoveLeader", MoveLeaderRequest.newBuilder().setTargetID(7).build());

@@ -79,7 +79,8 @@ final class UserGenerator {
     SequenceStep.Call call =
         switch (random.nextInt(14)) {
           case 0 -> enable();
-          case 1 -> new SequenceStep.Call("Auth/AuthDisable", AuthDisableRequest.getDefaultInstance());
+          case 1 ->
+              new SequenceStep.Call("Auth/AuthDisable", AuthDisableRequest.getDefaultInstance());
           case 2 -> addUser(user());
           case 3 ->
               new SequenceStep.Call(
@@ -87,7 +88,8 @@ final class UserGenerator {
           case 4 ->
               new SequenceStep.Call(
                   "Auth/UserGet", AuthUserGetRequest.newBuilder().setName(user()).build());
-          case 5 -> new SequenceStep.Call("Auth/UserList", AuthUserListRequest.getDefaultInstance());
+          case 5 ->
+              new SequenceStep.Call("Auth/UserList", AuthUserListRequest.getDefaultInstance());
           case 6 -> changedPassword();
           case 7 -> new SequenceStep.Call("Auth/UserGrantRole", grant(user(), role()));
           case 8 ->

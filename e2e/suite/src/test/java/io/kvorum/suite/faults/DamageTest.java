@@ -216,8 +216,8 @@ final class DamageTest {
 
   /// The very last record: that looks like a torn tail to the member alone. The leader that counts
   /// on it stops the member; a later one sends it again.
-  private static void assertLostRecord_isFoundOrSentAgain(FaultyCluster cluster, MemberProcess victim)
-      throws IOException {
+  private static void assertLostRecord_isFoundOrSentAgain(
+      FaultyCluster cluster, MemberProcess victim) throws IOException {
     victim.program().kill();
     flipEnd(segment(victim.dataFolder().resolve("member"), -1));
     cluster.launch(victim);

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/// Something bad that is done to a cluster, and undone by `FaultyCluster.heal` unless it says otherwise.
-/// Members are meant by their place among those of the moment.
+/// Something bad that is done to a cluster, and undone by `FaultyCluster.heal` unless it says
+/// otherwise. Members are meant by their place among those of the moment.
 sealed interface Fault {
 
   void begin(FaultyCluster cluster) throws IOException;
@@ -143,7 +143,9 @@ sealed interface Fault {
     public void begin(FaultyCluster cluster) {
       Program program = cluster.member(member).program();
       fill(program);
-      assertThat(program.awaitExit(FaultyCluster.BOUND)).as(program.errors()).isEqualTo(DISK_FAILED);
+      assertThat(program.awaitExit(FaultyCluster.BOUND))
+          .as(program.errors())
+          .isEqualTo(DISK_FAILED);
     }
 
     /// A limit on the size of files that is below what they have: every write is refused. It needs

@@ -22,7 +22,8 @@ final class LinkProxy implements AutoCloseable {
   private volatile boolean refusing;
   private volatile boolean swallowing;
 
-  LinkProxy(InetSocketAddress address, InetSocketAddress target, LinkCondition there, LinkCondition back)
+  LinkProxy(
+      InetSocketAddress address, InetSocketAddress target, LinkCondition there, LinkCondition back)
       throws IOException {
     this.target = target;
     this.there = there;

@@ -58,7 +58,8 @@ final class RandomFaults {
       }
     }
     long visits = load.visits() + random.nextInt(1, MOST_VISITS + 1);
-    Await.until("clients meet " + timeline.getLast(), FaultyCluster.BOUND, () -> load.visits() >= visits);
+    Await.until(
+        "clients meet " + timeline.getLast(), FaultyCluster.BOUND, () -> load.visits() >= visits);
     cluster.heal();
     long wanted = load.acknowledged() + WRITES_BETWEEN;
     Await.until(

@@ -207,7 +207,8 @@ public final class HistoryChecker {
   }
 
   /// Gives the commit to a deletion that may have made it, moving others where that helps.
-  private boolean match(long revision, Map<RecordedOperation, Long> matching, Set<RecordedOperation> tried) {
+  private boolean match(
+      long revision, Map<RecordedOperation, Long> matching, Set<RecordedOperation> tried) {
     for (RecordedOperation operation : doubtful) {
       if (mayHaveMade(operation, revision) && tried.add(operation)) {
         @Nullable Long other = matching.get(operation);

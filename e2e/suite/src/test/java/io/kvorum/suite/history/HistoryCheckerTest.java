@@ -38,12 +38,15 @@ final class HistoryCheckerTest {
           new KeyChange(9, "l1", null),
           new KeyChange(9, "l2", null));
 
-  private static RecordedOperation at(long time, RecordedOperation.Request request, RecordedOperation.Result result) {
+  private static RecordedOperation at(
+      long time, RecordedOperation.Request request, RecordedOperation.Result result) {
     return new RecordedOperation(request, result, time, time + 5);
   }
 
-  private static final RecordedOperation PUT_A = at(0, Write.of(new Put("k", "a")), new Written(2, 0));
-  private static final RecordedOperation SET_B = at(10, Write.swapping("k", "b", 2), new Written(3, 0));
+  private static final RecordedOperation PUT_A =
+      at(0, Write.of(new Put("k", "a")), new Written(2, 0));
+  private static final RecordedOperation SET_B =
+      at(10, Write.swapping("k", "b", 2), new Written(3, 0));
   private static final RecordedOperation PUT_C =
       at(20, Write.of(new Put("j", "c")), new Unknown("timeout"));
   private static final RecordedOperation TRANSACT =
@@ -67,10 +70,12 @@ final class HistoryCheckerTest {
 
   private static final Row E = new Row("k", "e", 6, 0);
   private static final LeaseHistory.Renewal GRANT = new LeaseHistory.Renewal(45, 2);
-  private static final LeaseHistory LIFE = new LeaseHistory(LEASE, List.of(GRANT), LeaseHistory.NEVER);
+  private static final LeaseHistory LIFE =
+      new LeaseHistory(LEASE, List.of(GRANT), LeaseHistory.NEVER);
 
   private static List<String> judged(List<RecordedOperation> operations, List<KeyChange> record) {
-    return HistoryChecker.violations(new ClientHistories(operations, List.of(LIFE), List.of()), record);
+    return HistoryChecker.violations(
+        new ClientHistories(operations, List.of(LIFE), List.of()), record);
   }
 
   /// The good history with one operation more.
@@ -114,7 +119,9 @@ final class HistoryCheckerTest {
     List<RecordedOperation> operations =
         List.of(PUT_A, SET_B, PUT_C, TRANSACT, DELETE, at(53, Read.of("k"), seen));
     List<KeyChange> record = RECORD.subList(0, 8);
-    assertThat(HistoryChecker.violations(new ClientHistories(operations, List.of(), List.of(watching)), record))
+    assertThat(
+            HistoryChecker.violations(
+                new ClientHistories(operations, List.of(), List.of(watching)), record))
         .anyMatch(violation -> violation.startsWith("stale"));
   }
 
@@ -211,7 +218,9 @@ final class HistoryCheckerTest {
     assertThat(with(later)).isEmpty();
     var revoked = new LeaseHistory(LEASE, List.of(GRANT), 55);
     List<RecordedOperation> operations = Stream.concat(GOOD.stream(), Stream.of(heard)).toList();
-    assertThat(HistoryChecker.violations(new ClientHistories(operations, List.of(revoked), List.of()), RECORD))
+    assertThat(
+            HistoryChecker.violations(
+                new ClientHistories(operations, List.of(revoked), List.of()), RECORD))
         .isEmpty();
     assertThat(judged(GOOD, without(9))).anyMatch(v -> v.contains("but its end"));
   }
@@ -228,7 +237,8 @@ final class HistoryCheckerTest {
 
   private static List<String> sent(List<WatchHistory.Delivery> deliveries) {
     var watching = new WatchHistory("w", new Span("a", "z"), 1, deliveries);
-    return HistoryChecker.violations(new ClientHistories(GOOD, List.of(LIFE), List.of(watching)), RECORD);
+    return HistoryChecker.violations(
+        new ClientHistories(GOOD, List.of(LIFE), List.of(watching)), RECORD);
   }
 
   @Test
@@ -245,7 +255,8 @@ final class HistoryCheckerTest {
   void watcher_toldOfProgressAheadOfChanges_isFound() {
     var changes = new WatchHistory.Delivery(5 * SECOND, 9, RECORD.subList(0, 3));
     assertThat(sent(List.of(changes))).isEmpty();
-    assertThat(sent(List.of(changes, new WatchHistory.Delivery(5 * SECOND, 5, List.of())))).isEmpty();
+    assertThat(sent(List.of(changes, new WatchHistory.Delivery(5 * SECOND, 5, List.of()))))
+        .isEmpty();
     assertThat(sent(List.of(changes, new WatchHistory.Delivery(5 * SECOND, 6, List.of()))))
         .singleElement()
         .asString()

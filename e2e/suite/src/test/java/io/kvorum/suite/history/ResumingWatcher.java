@@ -27,7 +27,8 @@ final class ResumingWatcher {
   private volatile boolean stopping;
   private volatile @Nullable String refusal;
 
-  private ResumingWatcher(int number, Span span, Function<RandomGenerator, @Nullable StoreClient> members) {
+  private ResumingWatcher(
+      int number, Span span, Function<RandomGenerator, @Nullable StoreClient> members) {
     name = "watcher " + number;
     this.span = span;
     this.members = members;

@@ -135,7 +135,8 @@ public final class StoreClient implements AutoCloseable {
     }
     if (parts == 1 && write.deletes().size() == 1) {
       DeleteRangeResponse response = kv().deleteRange(request(write.deletes().getFirst()));
-      return new RecordedOperation.Written(response.getHeader().getRevision(), response.getDeleted());
+      return new RecordedOperation.Written(
+          response.getHeader().getRevision(), response.getDeleted());
     }
     return transact(write);
   }

@@ -157,7 +157,8 @@ public final class Workload {
   /// How often each kind of result was seen, for the test's own report.
   public String summary() {
     List<RecordedOperation> operations = history.operations();
-    long unknown = operations.stream().filter(o -> o.result() instanceof RecordedOperation.Unknown).count();
+    long unknown =
+        operations.stream().filter(o -> o.result() instanceof RecordedOperation.Unknown).count();
     return "%d operations, %d writes acknowledged, %d outcomes unknown, %d leases"
         .formatted(operations.size(), acknowledged.get(), unknown, lives().size());
   }

@@ -238,7 +238,8 @@ final class KubeShapesTest {
     assertThatThrownBy(() -> registry.compact(now)).hasMessage("OUT_OF_RANGE: " + COMPACTED);
     assertThatThrownBy(() -> registry.page(ApiServerStorage.bytes(prefix), prefix, 1, old))
         .hasMessage("OUT_OF_RANGE: " + COMPACTED);
-    assertThat(registry.page(ApiServerStorage.bytes(prefix), prefix, 1, now).getCount()).isEqualTo(2);
+    assertThat(registry.page(ApiServerStorage.bytes(prefix), prefix, 1, now).getCount())
+        .isEqualTo(2);
     Cacher cacher = registry.watch();
     cacher.follow(prefix, old);
     WatchResponse cancelled = cacher.next();

@@ -90,7 +90,8 @@ final class EtcdProcessBugsTest {
   }
 
   private static MemberProcess leader(MemberCluster cluster) {
-    int index = EndpointStatusRows.status(cluster).indexOf(EndpointStatusRows.leaders(cluster).getFirst());
+    int index =
+        EndpointStatusRows.status(cluster).indexOf(EndpointStatusRows.leaders(cluster).getFirst());
     return cluster.member(index);
   }
 

@@ -99,7 +99,8 @@ final class ProxyTest {
       for (int i = 0; i < 30; i++) {
         // From now on, and from a revision that is past.
         tapes.add(
-            new WatchRecording(client.channel(), prefix("same/").setStartRevision(i % 2 * start).build())
+            new WatchRecording(
+                    client.channel(), prefix("same/").setStartRevision(i % 2 * start).build())
                 .awaitCreated());
       }
       Await.until("one watch on the member", BOUND, () -> memberWatches() == 1);
@@ -397,7 +398,8 @@ final class ProxyTest {
       lone.start();
       before.start("127.0.0.1:1," + lone.endpoints());
       try (var client = new StoreClient(before.endpoint());
-          var watch = new WatchRecording(client.channel(), prefix("x").build(), true).awaitCreated()) {
+          var watch =
+              new WatchRecording(client.channel(), prefix("x").build(), true).awaitCreated()) {
         for (int i = 0; i < 10; i++) {
           var _ = client.put("x", "y");
         }

@@ -55,7 +55,8 @@ final class V2Test {
       // Each write is one step of the index.
     }
     Call gone = new Call("DELETE", "/keys/first", Map.of());
-    assertThat(RecordingV2Client.index(ours.answer(gone))).isEqualTo(RecordingV2Client.index(theirs.answer(gone)));
+    assertThat(RecordingV2Client.index(ours.answer(gone)))
+        .isEqualTo(RecordingV2Client.index(theirs.answer(gone)));
   }
 
   private static MemberCluster start(Product product) throws IOException {

@@ -225,7 +225,8 @@ final class Walkthrough implements Golden.Interpreter, AutoCloseable {
   }
 
   private static String id(WalkthroughHost machine, String member) {
-    String list = machine.run("ETCDCTL_API=3 etcdctl member list", CtlProgram.ETCDCTL, BOUND).output();
+    String list =
+        machine.run("ETCDCTL_API=3 etcdctl member list", CtlProgram.ETCDCTL, BOUND).output();
     Matcher line =
         Pattern.compile("(?m)^([0-9a-f]+), .*\\b" + Pattern.quote(member) + "\\b").matcher(list);
     if (!line.find()) {
