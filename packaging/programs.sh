@@ -3,7 +3,7 @@
 
 declare -A main_class=([node]=io.kvorum.node.server.Main [ctl]=io.kvorum.node.ctl.Main [sim]=io.kvorum.node.sim.Main
   [operator]=io.kvorum.operator.Main [kubectl]=io.kvorum.operator.kubectl.Main [localkube]=io.kvorum.localkube.Main
-  [bench]=io.kvorum.bench.Main [images]=io.kvorum.images.Main)
+  [bench]=io.kvorum.bench.Main [images]=io.kvorum.images.Main [launcher]=io.kvorum.launcher.Main)
 
 node_flags=(
   # On few cores, this collector is fast enough and needs the least memory.

@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <!-- ./kvorum runs these sources directly. They are a module so that they are formatted, checked and tested. -->
+  <!-- No dependencies: before the first build, ./kvorum runs these sources directly. -->
   <artifactId>launcher</artifactId>
   <name>Kvorum packaging: launcher</name>
 </project>

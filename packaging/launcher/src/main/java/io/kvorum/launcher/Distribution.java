@@ -31,7 +31,8 @@ record Distribution(Path root) {
           "kubectl", "operator",
           "localkube", "e2e/localkube",
           "bench", "e2e/bench",
-          "images", "packaging/images");
+          "images", "packaging/images",
+          "launcher", "packaging/launcher");
 
   /// Collects what Maven has built in a new generation, and returns its directory.
   Path assemble() throws IOException {

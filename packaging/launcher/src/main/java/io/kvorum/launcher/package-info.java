@@ -1,6 +1,6 @@
 /// The Java part of `./kvorum`: runs a Procfile cluster, downloads Maven, and assembles the build.
 ///
-/// The script runs these sources with `java Main.java`, before anything is built. So they may use
+/// Without a current build, the script runs these sources with `java Main.java`. So they may use
 /// nothing but the JDK, not even `@Nullable`.
 @NullMarked
 package io.kvorum.launcher;
