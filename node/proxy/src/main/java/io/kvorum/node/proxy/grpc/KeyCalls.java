@@ -1,5 +1,11 @@
 package io.kvorum.node.proxy.grpc;
 
+import io.kvorum.node.runtime.rpc.Methods;
+import java.util.Map;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -44,91 +50,111 @@ import org.jspecify.annotations.Nullable;
 /// affair.
 final class KeyCalls {
 
-  /// Locks and elections that write keys.
-  private static final Set<String> WRITING_BY_NAME =
-      Set.of(
-          LockGrpc.getLockMethod().getFullMethodName(),
-          LockGrpc.getUnlockMethod().getFullMethodName(),
-          ElectionGrpc.getCampaignMethod().getFullMethodName(),
-          ElectionGrpc.getProclaimMethod().getFullMethodName(),
-          ElectionGrpc.getResignMethod().getFullMethodName());
-
   private final Namespace namespace;
   private final RangeCache cache;
   private final ProxyMetrics metrics;
-  private final LockAndElectionCalls named;
+
+  /// By full method name. Each call gets a rewriter of its own.
+  private final Map<String, Supplier<MessageRewriter>> rewriters = new HashMap<>();
 
   KeyCalls(Namespace namespace, RangeCache cache, ProxyMetrics metrics) {
     this.namespace = namespace;
     this.cache = cache;
     this.metrics = metrics;
-    this.named = new LockAndElectionCalls(namespace);
+    addWrites();
+    if (!namespace.isEmpty()) {
+      addNamespaceOnly();
+    }
   }
 
-  /// What happens to a method's messages, by the headers of a call.
+  /// The rewriter for a call of this method, by the call's headers.
   Function<Metadata, MessageRewriter> of(MethodDescriptor<?, ?> method) {
     String name = method.getFullMethodName();
-    if (name.equals(KVGrpc.getRangeMethod().getFullMethodName())) {
-      return headers -> new Reading(CallerCredentials.of(headers));
-    }
-    if (name.equals(KVGrpc.getRangeStreamMethod().getFullMethodName())) {
-      return namespace.isEmpty()
-          ? _ -> MessageRewriter.NONE
-          : always(
-              new Codec<>(RangeRequest.parser(), namespace::in),
-              new Codec<>(RangeStreamResponse.parser(), this::stripped),
-              (_, _) -> {});
-    }
-    if (name.equals(KVGrpc.getPutMethod().getFullMethodName())) {
-      return always(
-          new Codec<>(PutRequest.parser(), namespace::in),
-          new Codec<>(PutResponse.parser(), namespace::stripped),
-          (put, answer) -> cache.written(put.getKey(), answer.getHeader().getRevision()));
-    }
-    if (name.equals(KVGrpc.getDeleteRangeMethod().getFullMethodName())) {
-      return always(
-          new Codec<>(DeleteRangeRequest.parser(), namespace::in),
-          new Codec<>(DeleteRangeResponse.parser(), namespace::stripped),
-          (delete, answer) -> written(delete.getKey(), delete.getRangeEnd(), answer.getHeader()));
-    }
-    if (name.equals(KVGrpc.getTxnMethod().getFullMethodName())) {
-      return always(
-          new Codec<>(TxnRequest.parser(), namespace::in),
-          new Codec<>(TxnResponse.parser(), namespace::stripped),
-          this::written);
-    }
-    if (name.equals(KVGrpc.getCompactMethod().getFullMethodName())) {
-      return always(
-          new Codec<>(CompactionRequest.parser(), UnaryOperator.identity()),
-          new Codec<>(CompactionResponse.parser(), UnaryOperator.identity()),
-          (_, answer) -> cache.written(answer.getHeader().getRevision()));
-    }
-    if (name.equals(LeaseGrpc.getLeaseRevokeMethod().getFullMethodName())) {
-      return always(
-          new Codec<>(LeaseRevokeRequest.parser(), UnaryOperator.identity()),
-          new Codec<>(LeaseRevokeResponse.parser(), UnaryOperator.identity()),
-          (_, answer) -> cache.written(answer.getHeader().getRevision()));
-    }
-    if (name.equals(LeaseGrpc.getLeaseTimeToLiveMethod().getFullMethodName())) {
-      return namespace.isEmpty()
-          ? _ -> MessageRewriter.NONE
-          : always(
-              new Codec<>(LeaseTimeToLiveRequest.parser(), UnaryOperator.identity()),
-              new Codec<>(LeaseTimeToLiveResponse.parser(), namespace::stripped),
-              (_, _) -> {});
-    }
-    if (name.startsWith("etcdserverpb.Auth/")) {
-      // Who may read what is another thing from now on.
-      return _ -> new Forgetting(MessageRewriter.NONE);
-    }
-    MessageRewriter always = named.of(method);
-    return WRITING_BY_NAME.contains(name) ? _ -> new Forgetting(always) : _ -> always;
+    Supplier<MessageRewriter> rewriter = rewriters.getOrDefault(name, () -> MessageRewriter.NONE);
+    return switch (Methods.named(name).proxying()) {
+      case FORWARD, OWN -> _ -> MessageRewriter.NONE;
+      case REWRITE -> _ -> rewriter.get();
+      case CACHE -> headers -> new CachedRange(CallerCredentials.of(headers));
+      case CLEAR -> _ -> new ClearingCache(rewriter.get());
+    };
   }
 
-  private RangeStreamResponse stripped(RangeStreamResponse answer) {
-    return answer.toBuilder()
-        .setRangeResponse(namespace.stripped(answer.getRangeResponse()))
-        .build();
+  private void addWrites() {
+    add(
+        KVGrpc.getPutMethod(),
+        namespace::in,
+        namespace::stripped,
+        (put, answer) -> cache.written(put.getKey(), answer.getHeader().getRevision()));
+    add(
+        KVGrpc.getDeleteRangeMethod(),
+        namespace::in,
+        namespace::stripped,
+        (delete, answer) -> written(delete.getKey(), delete.getRangeEnd(), answer.getHeader()));
+    add(KVGrpc.getTxnMethod(), namespace::in, namespace::stripped, this::written);
+    add(
+        KVGrpc.getCompactMethod(),
+        m -> m,
+        m -> m,
+        (_, answer) -> cache.written(answer.getHeader().getRevision()));
+    add(
+        LeaseGrpc.getLeaseRevokeMethod(),
+        m -> m,
+        m -> m,
+        (_, answer) -> cache.written(answer.getHeader().getRevision()));
+  }
+
+  /// The names of locks and elections are key prefixes.
+  private void addNamespaceOnly() {
+    add(KVGrpc.getRangeStreamMethod(), namespace::in, namespace::stripped);
+    add(LeaseGrpc.getLeaseTimeToLiveMethod(), m -> m, namespace::stripped);
+    add(
+        LockGrpc.getLockMethod(),
+        m -> m.toBuilder().setName(namespace.name(m.getName())).build(),
+        m -> m.toBuilder().setKey(namespace.stripped(m.getKey())).build());
+    add(
+        LockGrpc.getUnlockMethod(),
+        m -> m.toBuilder().setKey(namespace.key(m.getKey())).build(),
+        m -> m);
+    add(
+        ElectionGrpc.getCampaignMethod(),
+        m -> m.toBuilder().setName(namespace.name(m.getName())).build(),
+        namespace::stripped);
+    add(
+        ElectionGrpc.getProclaimMethod(),
+        m -> m.hasLeader() ? m.toBuilder().setLeader(namespace.in(m.getLeader())).build() : m,
+        m -> m);
+    add(
+        ElectionGrpc.getResignMethod(),
+        m -> m.hasLeader() ? m.toBuilder().setLeader(namespace.in(m.getLeader())).build() : m,
+        m -> m);
+    for (var method : List.of(ElectionGrpc.getLeaderMethod(), ElectionGrpc.getObserveMethod())) {
+      add(
+          method,
+          m -> m.toBuilder().setName(namespace.name(m.getName())).build(),
+          namespace::stripped);
+    }
+  }
+
+  private <Q extends Message, S extends Message> void add(
+      MethodDescriptor<Q, S> method, UnaryOperator<Q> request, UnaryOperator<S> response) {
+    add(method, request, response, (_, _) -> {});
+  }
+
+  /// @param evict removes from the cache what a request and its response have made stale
+  private <Q extends Message, S extends Message> void add(
+      MethodDescriptor<Q, S> method,
+      UnaryOperator<Q> request,
+      UnaryOperator<S> response,
+      BiConsumer<Q, S> evict) {
+    var requests = new Codec<>(parser(method.getRequestMarshaller()), request);
+    var responses = new Codec<>(parser(method.getResponseMarshaller()), response);
+    rewriters.put(method.getFullMethodName(), () -> new Rewritten<>(requests, responses, evict));
+  }
+
+  @SuppressWarnings("unchecked") // A message's parser yields that message's type.
+  private static <M extends Message> Parser<M> parser(MethodDescriptor.Marshaller<M> marshaller) {
+    M prototype = ((MethodDescriptor.PrototypeMarshaller<M>) marshaller).getMessagePrototype();
+    return (Parser<M>) Objects.requireNonNull(prototype).getParserForType();
   }
 
   private void written(TxnRequest request, TxnResponse answer) {
@@ -164,20 +190,14 @@ final class KeyCalls {
     }
   }
 
-  /// @param answered what a pair of request and answer does to what is kept
-  private <Q extends Message, S extends Message> Function<Metadata, MessageRewriter> always(
-      Codec<Q> requests, Codec<S> answers, BiConsumer<Q, S> answered) {
-    return _ -> new Writing<>(requests, answers, answered);
-  }
-
   /// A call whose messages are looked into.
-  private final class Writing<Q extends Message, S extends Message> implements MessageRewriter {
+  private final class Rewritten<Q extends Message, S extends Message> implements MessageRewriter {
     private final Codec<Q> requests;
     private final Codec<S> answers;
     private final BiConsumer<Q, S> answered;
     private @Nullable Q request;
 
-    Writing(Codec<Q> requests, Codec<S> answers, BiConsumer<Q, S> answered) {
+    Rewritten(Codec<Q> requests, Codec<S> answers, BiConsumer<Q, S> answered) {
       this.requests = requests;
       this.answers = answers;
       this.answered = answered;
@@ -205,14 +225,14 @@ final class KeyCalls {
   }
 
   /// A range.
-  private final class Reading implements MessageRewriter {
+  private final class CachedRange implements MessageRewriter {
     private final boolean mayBeKept;
     private final RangeCache.Asked asked = cache.asked();
     private @Nullable ByteString key;
     private @Nullable RawMessage known;
 
     /// Who insists on a leader asks a member whether there is one.
-    Reading(CallerCredentials identity) {
+    CachedRange(CallerCredentials identity) {
       this.mayBeKept = !identity.isNamed() && identity.leader() == null;
     }
 
@@ -261,10 +281,10 @@ final class KeyCalls {
   }
 
   /// A call behind which nothing that was kept may be given to anybody.
-  private final class Forgetting implements MessageRewriter {
+  private final class ClearingCache implements MessageRewriter {
     private final MessageRewriter rewriting;
 
-    Forgetting(MessageRewriter rewriting) {
+    ClearingCache(MessageRewriter rewriting) {
       this.rewriting = rewriting;
     }
 

@@ -1,5 +1,9 @@
 package io.kvorum.node.proxy.grpc;
 
+import io.kvorum.node.proto.election.CampaignResponse;
+import io.kvorum.node.proto.election.LeaderKey;
+import io.kvorum.node.proto.election.LeaderResponse;
+import io.kvorum.node.proto.etcd.RangeStreamResponse;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
@@ -191,5 +195,40 @@ record Namespace(ByteString prefix) {
       }
     }
     return outer.build();
+  }
+
+  RangeStreamResponse stripped(RangeStreamResponse answer) {
+    return answer.toBuilder().setRangeResponse(stripped(answer.getRangeResponse())).build();
+  }
+
+  // ---- Locks and elections
+
+  LeaderKey in(LeaderKey leader) {
+    return leader.toBuilder()
+        .setName(name(leader.getName()))
+        .setKey(key(leader.getKey()))
+        .build();
+  }
+
+  CampaignResponse stripped(CampaignResponse answer) {
+    if (!answer.hasLeader()) {
+      return answer;
+    }
+    LeaderKey leader = answer.getLeader();
+    return answer.toBuilder()
+        .setLeader(
+            leader.toBuilder()
+                .setName(stripped(leader.getName()))
+                .setKey(stripped(leader.getKey())))
+        .build();
+  }
+
+  LeaderResponse stripped(LeaderResponse answer) {
+    KeyValue pair = answer.getKv();
+    return answer.hasKv()
+        ? answer.toBuilder()
+            .setKv(pair.toBuilder().setKey(stripped(pair.getKey())))
+            .build()
+        : answer;
   }
 }

@@ -1,5 +1,8 @@
 package io.kvorum.node.server.api;
 
+import io.kvorum.node.runtime.rpc.Methods;
+import io.kvorum.node.runtime.rpc.ApiError;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -38,16 +41,6 @@ public final class PreconditionInterceptor implements ServerInterceptor {
             }
           });
 
-  /// What a learner serves. Of ranges only the serializable ones: their handler knows.
-  private static final Set<String> SERVED_BY_LEARNERS =
-      Set.of(
-          "etcdserverpb.KV/Range",
-          "etcdserverpb.KV/RangeStream",
-          "etcdserverpb.Maintenance/Status",
-          "etcdserverpb.Maintenance/Snapshot",
-          "grpc.health.v1.Health/Check",
-          "grpc.health.v1.Health/Watch");
-
   private final Backend backend;
 
   public PreconditionInterceptor(Backend backend) {
@@ -58,7 +51,7 @@ public final class PreconditionInterceptor implements ServerInterceptor {
   public <Q, S> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, S> call, Metadata headers, ServerCallHandler<Q, S> next) {
     var method = call.getMethodDescriptor();
-    if (backend.isLearner() && !SERVED_BY_LEARNERS.contains(method.getFullMethodName())) {
+    if (backend.isLearner() && !Methods.named(method.getFullMethodName()).servedByLearner()) {
       return refused(call, ApiError.LEARNER_CANNOT_SERVE);
     }
     if (!saysItsVersionInText(headers)) {

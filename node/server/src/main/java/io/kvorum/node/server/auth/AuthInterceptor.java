@@ -1,5 +1,6 @@
 package io.kvorum.node.server.auth;
 
+import io.kvorum.node.runtime.rpc.Methods;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
@@ -53,48 +54,6 @@ final class AuthInterceptor implements ServerInterceptor {
     this.tokens = tokens;
     this.certificateNames = certificateNames;
     this.waits = waits;
-  }
-
-  /// Who may call a method.
-  private enum Need {
-    /// Anybody, known or not.
-    OPEN,
-    /// Its handler decides, by what the request is about.
-    HANDLER,
-    KNOWN,
-    ROOT
-  }
-
-  /// A method that stands nowhere here is root's.
-  private static Need need(String method) {
-    return switch (method) {
-      case "etcdserverpb.Auth/Authenticate",
-          "grpc.health.v1.Health/Check",
-          "grpc.health.v1.Health/List",
-          "grpc.health.v1.Health/Watch" ->
-          Need.OPEN;
-      case "etcdserverpb.Maintenance/Alarm",
-          "etcdserverpb.KV/Range",
-          "etcdserverpb.KV/RangeStream",
-          "etcdserverpb.KV/Put",
-          "etcdserverpb.KV/DeleteRange",
-          "etcdserverpb.KV/Txn",
-          "etcdserverpb.KV/Compact",
-          "etcdserverpb.Watch/Watch",
-          "etcdserverpb.Lease/LeaseGrant",
-          "etcdserverpb.Lease/LeaseRevoke",
-          "etcdserverpb.Lease/LeaseKeepAlive",
-          "etcdserverpb.Lease/LeaseTimeToLive",
-          "etcdserverpb.Lease/LeaseLeases" ->
-          Need.HANDLER;
-      case "etcdserverpb.Maintenance/Status", "etcdserverpb.Cluster/MemberList" -> Need.KNOWN;
-      case String _ ->
-          method.startsWith("etcdserverpb.Auth/")
-                  || method.startsWith("v3lockpb.")
-                  || method.startsWith("v3electionpb.")
-              ? Need.HANDLER
-              : Need.ROOT;
-    };
   }
 
   @Override
@@ -174,16 +133,10 @@ final class AuthInterceptor implements ServerInterceptor {
   }
 
   private @Nullable ApiError refusal(String method, ClientIdentity.Credentials credentials) {
-    Accounts accounts = backend.accounts();
-    Function<Access, @Nullable AuthRefusal> want =
-        switch (need(method)) {
-          case OPEN, HANDLER -> _ -> null;
-          case KNOWN -> Access::anybody;
-          case ROOT -> Access::root;
-        };
-    return switch (need(method)) {
-      case OPEN, HANDLER -> null;
-      case KNOWN, ROOT -> credentials.caller().refusal(accounts, want);
+    return switch (Methods.named(method).callers()) {
+      case ANYONE, HANDLER -> null;
+      case USER -> credentials.caller().refusal(backend.accounts(), Access::anybody);
+      case ROOT -> credentials.caller().refusal(backend.accounts(), Access::root);
     };
   }
 

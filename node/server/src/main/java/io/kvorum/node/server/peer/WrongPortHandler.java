@@ -1,5 +1,6 @@
 package io.kvorum.node.server.peer;
 
+import io.kvorum.node.runtime.rpc.Methods;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -14,8 +15,6 @@ import org.jspecify.annotations.Nullable;
 /// Tells clients that have come to the port for members where they should have gone.
 final class WrongPortHandler extends HandlerRegistry {
 
-  private static final List<String> SERVICES =
-      List.of("etcdserverpb.", "v3lockpb.", "v3electionpb.");
   private static final Status ELSEWHERE =
       Status.UNIMPLEMENTED.withDescription(
           "this port is for members (--listen-peer-urls), which serve clients on another one"
@@ -38,7 +37,7 @@ final class WrongPortHandler extends HandlerRegistry {
   @Override
   public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
       String method, @Nullable String authority) {
-    if (SERVICES.stream().noneMatch(method::startsWith)) {
+    if (!Methods.isRefusedOnPeerPort(method)) {
       return null;
     }
     MethodDescriptor<Object, Object> descriptor =

@@ -183,22 +183,6 @@ final class JsonTest {
         .hasMessageEndingWith("nested too deeply");
   }
 
-  @Test
-  void everyRoute_callsAMethodOfTheProtocol() {
-    var methods = new ArrayList<String>();
-    for (var file :
-        List.of(
-            EtcdProto.getDescriptor(), LockProto.getDescriptor(), ElectionProto.getDescriptor())) {
-      file.getServices()
-          .forEach(service ->
-              service
-                  .getMethods()
-                  .forEach(method -> methods.add(service.getFullName() + "/" + method.getName())));
-    }
-    methods.remove("etcdserverpb.KV/RangeStream");
-    assertThat(methods).containsExactlyInAnyOrderElementsOf(new TreeSet<>(Routes.all().values()));
-  }
-
   /// A message with random fields, nested up to a depth.
   private static Message message(Message prototype, RandomGenerator random, int depth) {
     Message.Builder builder = prototype.newBuilderForType();

@@ -1,0 +1,168 @@
+package io.kvorum.node.runtime.rpc;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/// Every gRPC method that clients can call, and how members and proxies treat it.
+///
+/// A new method needs a row here. `MethodsTest` compares the table with the protobuf descriptors.
+public final class Methods {
+
+  /// One row of the table.
+  ///
+  /// @param name the full name, such as `etcdserverpb.KV/Put`
+  /// @param servedByLearner whether a learner serves it; of ranges, only serializable ones
+  /// @param jsonPaths its paths in the JSON gateway, below `/v3/`
+  public record Method(
+      String name,
+      Callers callers,
+      boolean servedByLearner,
+      Proxying proxying,
+      List<String> jsonPaths) {
+
+    public Method {
+      jsonPaths = List.copyOf(jsonPaths);
+    }
+  }
+
+  /// Who may call a method while authentication is enabled.
+  public enum Callers {
+    /// No credentials are needed.
+    ANYONE,
+    /// The handler decides, because the answer depends on the request.
+    HANDLER,
+    /// Any authenticated user.
+    USER,
+    /// Users with the root role.
+    ROOT
+  }
+
+  /// What the gRPC proxy does with a call.
+  public enum Proxying {
+    /// Forwards it unchanged.
+    FORWARD,
+    /// Applies the namespace to its keys, and evicts cached reads of the keys that it writes.
+    REWRITE,
+    /// Applies the namespace, and answers from the cache if it can.
+    CACHE,
+    /// Applies the namespace if there are keys, and clears the whole cache.
+    CLEAR,
+    /// Serves it with a handler of its own.
+    OWN
+  }
+
+  private static final String HEALTH = "grpc.health.v1.Health/";
+
+  /// Each service, then its methods: name, callers, served by a learner, proxying, JSON paths.
+  private static final String TABLE =
+      """
+      etcdserverpb.KV
+        Range                 HANDLER  yes  CACHE    kv/range
+        RangeStream           HANDLER  yes  REWRITE
+        Put                   HANDLER  no   REWRITE  kv/put
+        DeleteRange           HANDLER  no   REWRITE  kv/deleterange
+        Txn                   HANDLER  no   REWRITE  kv/txn
+        Compact               HANDLER  no   REWRITE  kv/compaction
+      etcdserverpb.Watch
+        Watch                 HANDLER  no   OWN      watch
+      etcdserverpb.Lease
+        LeaseGrant            HANDLER  no   FORWARD  lease/grant
+        LeaseRevoke           HANDLER  no   REWRITE  lease/revoke kv/lease/revoke
+        LeaseKeepAlive        HANDLER  no   OWN      lease/keepalive
+        LeaseTimeToLive       HANDLER  no   REWRITE  lease/timetolive kv/lease/timetolive
+        LeaseLeases           HANDLER  no   FORWARD  lease/leases kv/lease/leases
+      etcdserverpb.Cluster
+        MemberAdd             ROOT     no   FORWARD  cluster/member/add
+        MemberRemove          ROOT     no   FORWARD  cluster/member/remove
+        MemberUpdate          ROOT     no   FORWARD  cluster/member/update
+        MemberList            USER     no   OWN      cluster/member/list
+        MemberPromote         ROOT     no   FORWARD  cluster/member/promote
+      etcdserverpb.Maintenance
+        Alarm                 HANDLER  no   FORWARD  maintenance/alarm
+        Status                USER     yes  FORWARD  maintenance/status
+        Defragment            ROOT     no   FORWARD  maintenance/defragment
+        Hash                  ROOT     no   FORWARD  maintenance/hash
+        HashKV                ROOT     no   FORWARD  maintenance/hashkv
+        Snapshot              ROOT     yes  FORWARD  maintenance/snapshot
+        MoveLeader            ROOT     no   FORWARD  maintenance/transfer-leadership
+        Downgrade             ROOT     no   FORWARD  maintenance/downgrade
+      etcdserverpb.Auth
+        AuthEnable            HANDLER  no   CLEAR    auth/enable
+        AuthDisable           HANDLER  no   CLEAR    auth/disable
+        AuthStatus            HANDLER  no   CLEAR    auth/status
+        Authenticate          ANYONE   no   CLEAR    auth/authenticate
+        UserAdd               HANDLER  no   CLEAR    auth/user/add
+        UserGet               HANDLER  no   CLEAR    auth/user/get
+        UserList              HANDLER  no   CLEAR    auth/user/list
+        UserDelete            HANDLER  no   CLEAR    auth/user/delete
+        UserChangePassword    HANDLER  no   CLEAR    auth/user/changepw
+        UserGrantRole         HANDLER  no   CLEAR    auth/user/grant
+        UserRevokeRole        HANDLER  no   CLEAR    auth/user/revoke
+        RoleAdd               HANDLER  no   CLEAR    auth/role/add
+        RoleGet               HANDLER  no   CLEAR    auth/role/get
+        RoleList              HANDLER  no   CLEAR    auth/role/list
+        RoleDelete            HANDLER  no   CLEAR    auth/role/delete
+        RoleGrantPermission   HANDLER  no   CLEAR    auth/role/grant
+        RoleRevokePermission  HANDLER  no   CLEAR    auth/role/revoke
+      v3lockpb.Lock
+        Lock                  HANDLER  no   CLEAR    lock/lock
+        Unlock                HANDLER  no   CLEAR    lock/unlock
+      v3electionpb.Election
+        Campaign              HANDLER  no   CLEAR    election/campaign
+        Proclaim              HANDLER  no   CLEAR    election/proclaim
+        Leader                HANDLER  no   REWRITE  election/leader
+        Observe               HANDLER  no   REWRITE  election/observe
+        Resign                HANDLER  no   CLEAR    election/resign
+      grpc.health.v1.Health
+        Check                 ANYONE   yes  FORWARD
+        List                  ANYONE   no   FORWARD
+        Watch                 ANYONE   yes  FORWARD
+      """;
+
+  private static final Map<String, Method> BY_NAME = parse();
+
+  /// A method without a row gets the most restrictive treatment.
+  private static final Method UNLISTED =
+      new Method("", Callers.ROOT, false, Proxying.FORWARD, List.of());
+
+  private Methods() {}
+
+  /// All rows, in no particular order.
+  public static Collection<Method> all() {
+    return BY_NAME.values();
+  }
+
+  /// The row of a method, by its full name.
+  public static Method named(String name) {
+    return BY_NAME.getOrDefault(name, UNLISTED);
+  }
+
+  /// Whether the peer port refuses this method and points the caller to the client port.
+  public static boolean isRefusedOnPeerPort(String name) {
+    return BY_NAME.containsKey(name) && !name.startsWith(HEALTH);
+  }
+
+  private static Map<String, Method> parse() {
+    var methods = new HashMap<String, Method>();
+    String service = "";
+    for (String line : TABLE.lines().toList()) {
+      List<String> words = Stream.of(line.split(" ", -1)).filter(word -> !word.isEmpty()).toList();
+      if (words.size() == 1) {
+        service = words.getFirst();
+      } else {
+        var method =
+            new Method(
+                service + "/" + words.get(0),
+                Callers.valueOf(words.get(1)),
+                words.get(2).equals("yes"),
+                Proxying.valueOf(words.get(3)),
+                words.subList(4, words.size()));
+        methods.put(method.name(), method);
+      }
+    }
+    return Map.copyOf(methods);
+  }
+}

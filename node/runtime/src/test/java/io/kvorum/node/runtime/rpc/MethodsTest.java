@@ -1,0 +1,50 @@
+package io.kvorum.node.runtime.rpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.health.v1.HealthProto;
+import io.kvorum.node.proto.etcd.EtcdProto;
+import io.kvorum.node.proto.lock.LockProto;
+import io.kvorum.node.proto.election.ElectionProto;
+import io.kvorum.node.runtime.rpc.Methods.Callers;
+import io.kvorum.node.runtime.rpc.Methods.Method;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/// The table of methods against the protobuf descriptors.
+final class MethodsTest {
+
+  @Test
+  void table_listsExactlyTheMethodsOfTheProtocol() {
+    List<String> declared =
+        Stream.of(
+                EtcdProto.getDescriptor(),
+                LockProto.getDescriptor(),
+                ElectionProto.getDescriptor(),
+                HealthProto.getDescriptor())
+            .flatMap(file -> file.getServices().stream())
+            .flatMap(service -> service.getMethods().stream())
+            .map(method -> method.getService().getFullName() + "/" + method.getName())
+            .toList();
+    assertThat(Methods.all()).map(Method::name).containsExactlyInAnyOrderElementsOf(declared);
+  }
+
+  @Test
+  void everyEtcdMethod_butRangeStream_hasJsonPathsOfItsOwn() {
+    assertThat(Methods.all())
+        .filteredOn(method -> method.jsonPaths().isEmpty())
+        .map(Method::name)
+        .filteredOn(Methods::isRefusedOnPeerPort)
+        .containsExactly("etcdserverpb.KV/RangeStream");
+    assertThat(Methods.all().stream().flatMap(method -> method.jsonPaths().stream()))
+        .doesNotHaveDuplicates();
+  }
+
+  @Test
+  void unlistedMethod_isForRootAndVotersOnly() {
+    Method unlisted = Methods.named("etcdserverpb.KV/Unknown");
+    assertThat(unlisted.callers()).isEqualTo(Callers.ROOT);
+    assertThat(unlisted.servedByLearner()).isFalse();
+  }
+}
