@@ -85,30 +85,10 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A member made of its parts: the stages and the ways between them, the services in front, the
-/// network beside.
-///
-/// Threads: the Raft loop (with the connections to peers), the log and apply stages, the
-/// compaction, the watch hub and its reader, a few slow readers, the housekeeping. Client
-/// connections live on event loops of the client front.
+/// The life cycle of a member: starts the parts that [MemberParts] has wired, runs the timers, opens
+/// the client ports once the member has joined, and stops everything in order.
 public final class RunningMember implements Member {
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
-
-  /// Large ranges and hashes at the same time; each occupies a core.
-  private static final int SLOW_READERS = 2;
-
-  private static final int MAX_WAITING_SLOW_READS = 1_000;
-
-  /// A learner or follower that is a few seconds behind at full load is not sent a snapshot.
-  private static final int MAX_PENDING_REQUESTS = 20_000;
-
-  /// What proposals may hold that wait: they stand once more in the log's memory and in messages.
-  private static final int PENDING_SHARE_OF_HEAP = 8;
-
-  private static final int MAX_UNAPPLIED_ENTRIES = 20_000;
-
-  /// How long a connection must have held to count as healthy in membership changes.
-  private static final int HEALTH_MILLIS = 5_000;
 
   /// A member that can't reach a quorum at its start opens its port after this time all the same,
   /// for local reads and for its status.
@@ -117,44 +97,17 @@ public final class RunningMember implements Member {
   /// How often expired tokens are forgotten.
   private static final long SWEEP_MILLIS = 1_000;
 
-  private static final int FRAGMENT_OVERHEAD_BYTES = 512 << 10;
   private static final long DRAIN_MILLIS = 5_000;
 
   private final MemberConfig config;
   private final ClientFront front;
   private final MemberEvents events;
   private final MemberId self;
-  private final SecureRandom random = new SecureRandom();
-  private final RequestIds ids = new RequestIds(random.nextLong());
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final AtomicBoolean frontOpened = new AtomicBoolean();
   private final AtomicBoolean closed = new AtomicBoolean();
-  private final OpenStreams streams = new OpenStreams();
 
-  private final PeerPort port;
-  private final RaftStage raftStage;
-  private final StateHolder home;
-  private final MemberRecovery.Recovered recovered;
-  private final LatestView views;
-  private final MemberBackend backend;
-  private final ThreadPoolExecutor slowReaders;
-  private final ExecutorService watchReader;
-  private final WatchHub hub;
-  private final Lessor lessor;
-  private final LeaseRequests leases;
-  private final PeerNetwork network;
-  private final SnapshotSender snapshotSender;
-  private final SnapshotFetch snapshotFetch;
-  private final StateHashes hashes;
-  private final StateComparison comparison;
-  private final ApplyStage apply;
-  private final LogStage log;
-  private final CompactionStage compaction;
-  private final LogTrimmer housekeeping;
-  private final Admission admission;
-  private final Authentication authentication;
-  private final ClusterService clusterService;
-  private final V2Api v2;
+  private final MemberParts parts;
 
   /// Starts members.
   public static final Member.Start START =
@@ -183,177 +136,35 @@ public final class RunningMember implements Member {
   private RunningMember(
       MemberConfig config, PeerPort port, ClientFront front, MemberEvents events) {
     this.config = config;
-    this.port = port;
     this.front = front;
     this.events = events;
     self = new MemberId(config.identity().memberId());
-    NodeConfig.Timing timing = config.timing();
-    raftStage = new RaftStage(port.loops().next(), timing.tickMillis(), this::failed);
-    long heapBytes = Runtime.getRuntime().maxMemory();
-    home = new StateHolder(config.folders().state(), StoreSettings.beside(heapBytes), this::failed);
-    recovered = recover(config, home);
-    views = new LatestView(home.current().kv().view());
-    slowReaders = slowReaders();
-    watchReader =
-        Executors.newSingleThreadExecutor(
-            Thread.ofPlatform().name("watch-reader").daemon().factory());
-    backend =
-        new MemberBackend(
-            config,
-            new MemberBackend.Parts(
-                raftStage, views, home, ids, slowReaders, this::cluster, this::appliedIndex));
-    long fragmentBytes = config.limits().maxRequestBytes() + (long) FRAGMENT_OVERHEAD_BYTES;
-    hub =
-        new WatchHub(
-            backend,
-            watchReader,
-            backend.counters(),
-            new WatchHub.Settings(
-                timing.watchProgressInterval().toNanos(),
-                fragmentBytes,
-                heapBytes / 8,
-                heapBytes / 4,
-                front::isShortOfMemory),
-            this::failed);
-    try (View view = views.retain()) {
-      authentication =
-          new Authentication(
-              backend, config.auth(), timing.requestTimeoutMillis(), view.appliedIndex());
-      lessor =
-          new Lessor(
-              LeaseSettings.standard(timing.tickMillis(), timing.electionTicks()),
-              view,
-              System.nanoTime());
-    }
-    snapshotSender = new SnapshotSender(home, config.folders().received(), backend.counters());
-    network =
-        new PeerNetwork(
-            config,
-            raftStage,
-            port,
-            backend,
-            new PeerNetwork.Hooks(this::removed, snapshotSender::isReading));
-    snapshotFetch =
-        new SnapshotFetch(
-            home,
-            config.folders().received(),
-            network,
-            raftStage,
-            backend.counters(),
-            this::failed);
-    hashes = new StateHashes(backend);
-    comparison =
-        new StateComparison(
-            backend,
-            hashes,
-            network.leaderClient(),
-            config.comparisons(),
-            raftStage.loop(),
-            this::failed);
-    leases =
-        new LeaseRequests(
-            backend, lessor, raftStage, network.leaderClient(), timing.requestTimeoutMillis());
-    clusterService =
-        new ClusterService(backend, ids, network.leaderClient(), RunningMember::unixSeconds);
-    v2 =
-        new V2Api(
-            backend,
-            clusterService,
-            config.identity().name(),
-            config.limits().maxRequestBytes(),
-            RunningMember::unixNanos);
-    apply =
-        new ApplyStage(
-            home.current().kv(),
-            recovered.cluster(),
-            new ApplyStage.Wiring(
-                raftStage,
-                views,
-                this::restore,
-                new LeaseObserver(lessor, backend.counters()),
-                observers(),
-                events),
-            this::failed);
-    log =
-        new LogStage(
-            recovered.log().log(),
-            number -> raftStage.post(replica -> replica.synced(number)),
-            new Restores(),
-            events,
-            this::failed);
-    compaction =
-        new CompactionStage(
-            () -> new Compaction(home.current().store()),
-            home::retireReplaced,
-            home::requestFlush,
-            apply,
-            this::failed);
-    housekeeping =
-        new LogTrimmer(
-            home,
-            raftStage,
-            this::appliedIndex,
-            HeapGrowth.ofProcess(backend.answerMemory()::taken),
-            this::failed);
-    admission = new Admission(backend, ids, config.limits().maxRequestBytes());
-  }
-
-  private static MemberRecovery.Recovered recover(MemberConfig config, StateHolder home) {
-    try {
-      return MemberRecovery.recover(config, home);
-    } catch (RuntimeException | Error failure) {
-      home.close();
-      throw failure;
-    }
-  }
-
-  private List<StateObserver> observers() {
-    var observers = new ArrayList<StateObserver>(List.of(hub));
-    observers.addAll(authentication.observers());
-    observers.add(backend.featureLevels());
-    if (config.peers().isOpen()) {
-      observers.add(new OpenPeerPortWarning());
-    }
-    observers.add(v2.observer());
-    observers.add(new Observers());
-    return observers;
-  }
-
-  private static ThreadPoolExecutor slowReaders() {
-    var pool =
-        new ThreadPoolExecutor(
-            SLOW_READERS,
-            SLOW_READERS,
-            1,
-            TimeUnit.MINUTES,
-            new ArrayBlockingQueue<>(MAX_WAITING_SLOW_READS),
-            Thread.ofPlatform().name("slow-reader-", 0).daemon().factory());
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
+    parts = new MemberParts(config, port, front, events, this::failed, this::removed);
   }
 
   // ---- Start
 
   private void run() {
-    if (recovered.cluster().isRemoved(self)) {
+    if (parts.recovered.cluster().isRemoved(self)) {
       removed();
       return;
     }
     events.opened();
-    network.start(backend, leases, ids, snapshotSender, hashes);
+    parts.network.start(parts.backend, parts.leases, parts.ids, parts.snapshotSender, parts.hashes);
     introducePeers();
-    log.start();
-    apply.start();
-    compaction.start();
-    hub.start();
-    housekeeping.start();
-    raftStage.start(
-        new RaftStage.Running(replica(), this::appliedIndex, backend::publish, network::flush));
-    var leaseDriver = new LeaseDriver(raftStage, lessor, ids, backend);
-    raftStage.loop().execute(leaseDriver::start);
-    v2.start(raftStage.loop());
+    parts.log.start();
+    parts.apply.start();
+    parts.compaction.start();
+    parts.hub.start();
+    parts.housekeeping.start();
+    parts.raftStage.start(
+        new RaftStage.Running(
+            parts.replica(new ReplicaListener()), parts::appliedIndex, parts.backend::publish, parts.network::flush));
+    var leaseDriver = new LeaseDriver(parts.raftStage, parts.lessor, parts.ids, parts.backend);
+    parts.raftStage.loop().execute(leaseDriver::start);
+    parts.v2.start(parts.raftStage.loop());
     startTimers();
-    LOG.info("member {} started at entry {}", self, home.current().kv().appliedIndex());
+    LOG.info("member {} started at entry {}", self, parts.home.current().kv().appliedIndex());
   }
 
   private void introducePeers() {
@@ -365,87 +176,34 @@ public final class RunningMember implements Member {
         };
     for (NamedMember member : named) {
       if (member.memberId() != self.value()) {
-        network.introduce(new MemberId(member.memberId()), member.peerUrls());
+        parts.network.introduce(new MemberId(member.memberId()), member.peerUrls());
       }
     }
-    raftStage.loop().execute(() -> network.follow(recovered.cluster()));
-  }
-
-  private Replica replica() {
-    NodeConfig.Timing timing = config.timing();
-    NodeConfig.Limits limits = config.limits();
-    var raft =
-        new Raft(
-            RaftConfig.standard(self, timing.electionTicks(), 1)
-                .within(Runtime.getRuntime().maxMemory()),
-            recovered.restored(),
-            recovered.log().log(),
-            new SplittableRandom(random.nextLong()));
-    if (recovered.cluster().membership().voters().equals(List.of(self))) {
-      raft.campaign();
-    }
-    var replicaConfig =
-        new ReplicaConfig(
-            self,
-            ticks(timing.requestTimeoutMillis()),
-            timing.electionTicks(),
-            timing.hastensFirstElection(),
-            ticks(HEALTH_MILLIS),
-            MAX_PENDING_REQUESTS,
-            Runtime.getRuntime().maxMemory() / PENDING_SHARE_OF_HEAP,
-            MAX_UNAPPLIED_ENTRIES,
-            limits.maxLearners(),
-            limits.strictReconfiguration(),
-            limits.catchUpEntries());
-    var attributes =
-        new MemberRecord.Attributes(
-            config.identity().name(),
-            config.advertiseClientUrls(),
-            config.versions().api(),
-            offeredFeatureLevel(limits.maxFeatureLevel()));
-    return new Replica(
-        replicaConfig,
-        raft,
-        ids,
-        new Replica.Start(
-            recovered.cluster(),
-            recovered.restored().applied().index(),
-            recovered.featureLevel(),
-            attributes),
-        new Replica.Ports(new StagePorts(), network.outbox(), raftStage.answers(), new Follower()));
-  }
-
-  /// The level that the member publishes. The cluster rises to the lowest of its members'.
-  private static int offeredFeatureLevel(int limit) {
-    return limit == 0 ? Kv.MAX_FEATURE_LEVEL : Math.min(limit, Kv.MAX_FEATURE_LEVEL);
-  }
-
-  private int ticks(long millis) {
-    return (int) Math.ceilDiv(millis, (long) config.timing().tickMillis());
+    parts.raftStage.loop().execute(() -> parts.network.follow(parts.recovered.cluster()));
   }
 
   private void startTimers() {
-    var loop = raftStage.loop();
+    var loop = parts.raftStage.loop();
     long progressMillis =
         Math.clamp(config.timing().watchProgressInterval().toMillis() / 10, 10, 10_000);
     var _ =
         loop.scheduleWithFixedDelay(
-            hub::notifyProgress, progressMillis, progressMillis, TimeUnit.MILLISECONDS);
+            parts.hub::notifyProgress, progressMillis, progressMillis, TimeUnit.MILLISECONDS);
     var _ =
         loop.scheduleWithFixedDelay(
-            hub::endWaits, progressMillis, progressMillis, TimeUnit.MILLISECONDS);
+            parts.hub::endWaits, progressMillis, progressMillis, TimeUnit.MILLISECONDS);
     var watch = new LeaderWatch();
     var _ =
         loop.scheduleWithFixedDelay(
-            authentication::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+            parts.authentication::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
     var _ =
         loop.scheduleWithFixedDelay(
-            backend.featureLevels()::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+            parts.backend.featureLevels()::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
     int tickMillis = config.timing().tickMillis();
     var _ = loop.scheduleWithFixedDelay(watch::look, tickMillis, tickMillis, TimeUnit.MILLISECONDS);
-    AutoCompactor.start(config.limits().retention(), backend, loop);
-    comparison.start();
-    if (config.founding() instanceof Founding.Resume && !comparison.comesFirst()) {
+    AutoCompactor.start(config.limits().retention(), parts.backend, loop);
+    parts.comparison.start();
+    if (config.founding() instanceof Founding.Resume && !parts.comparison.comesFirst()) {
       var _ = loop.schedule(this::openFront, OPEN_ANYWAY_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
@@ -456,9 +214,9 @@ public final class RunningMember implements Member {
     private int leaderlessTicks;
 
     void look() {
-      leaderlessTicks = backend.leader().memberId() == 0 ? leaderlessTicks + 1 : 0;
+      leaderlessTicks = parts.backend.leader().memberId() == 0 ? leaderlessTicks + 1 : 0;
       if (leaderlessTicks == 3 * config.timing().electionTicks()) {
-        streams.endLeaderless();
+        parts.streams.endLeaderless();
       }
     }
   }
@@ -469,7 +227,7 @@ public final class RunningMember implements Member {
           .name("open-front")
           .start(() -> {
             try {
-              front.open(services(), v2, backend);
+              front.open(parts.services(), parts.v2, parts.backend);
             } catch (RuntimeException failure) {
               failed(failure);
             }
@@ -477,84 +235,26 @@ public final class RunningMember implements Member {
     }
   }
 
-  private List<ServerServiceDefinition> services() {
-    var gate = new PreconditionInterceptor(backend);
-    var keys =
-        new KvService(
-            backend, admission, config.limits().maxTxnOperations(), compaction::whenFinished);
-    var leaseService = new LeaseService(backend, admission, lessor, leases, streams);
-    var concurrency = new ConcurrencyServices(backend, keys, leaseService, hub, streams);
-    Stream<BindableService> own =
-        Stream.of(
-            keys,
-            new WatchService(hub, backend, streams),
-            leaseService,
-            clusterService,
-            () ->
-                ServerInterceptors.intercept(
-                    new MaintenanceService(
-                        backend,
-                        admission,
-                        config.versions().api(),
-                        new Defragmentation(
-                            () -> home.current().store().defragment(), backend.counters())),
-                    new VersionTrailer(Version.product(), backend::featureLevel)),
-            authentication.service(admission),
-            new HealthStatusManager().getHealthService());
-    return Stream.concat(own, concurrency.services().stream())
-        .map(service -> ServerInterceptors.intercept(service, authentication.interceptor(), gate))
-        .toList();
-  }
-
-  private static long unixNanos() {
-    Instant now = Instant.now();
-    return Math.addExact(Math.multiplyExact(now.getEpochSecond(), 1_000_000_000L), now.getNano());
-  }
-
-  private static long unixSeconds() {
-    return System.currentTimeMillis() / 1_000;
-  }
-
-  // ---- Between the parts
-
-  /// The ports of the replica.
-  private final class StagePorts implements Stages {
-    @Override
-    public void log(LogWork work) {
-      log.accept(work);
-    }
-
-    @Override
-    public void apply(ApplyWork work) {
-      apply.accept(work);
-    }
-
-    @Override
-    public void fetch(SnapshotOffer offer) {
-      snapshotFetch.start(offer);
-    }
-  }
-
   /// Follows what the replica tells; on the Raft loop.
-  private final class Follower implements ReplicaEvents {
+  private final class ReplicaListener implements ReplicaEvents {
     private long leading;
     private MemberId leader = MemberId.NONE;
 
     @Override
     public void leadershipChanged(Leadership leadership) {
       boolean leads = leadership.role() == RoleName.LEADER;
-      network.follow(leadership.leader());
+      parts.network.follow(leadership.leader());
       if (!leadership.leader().equals(leader)) {
         tell(leadership.leader(), leadership.term());
         leader = leadership.leader();
       }
       if (leads && leading != leadership.term()) {
-        backend.counters().leaderChanges.increment();
+        parts.backend.counters().leaderChanges.increment();
         leading = leadership.term();
-        lessor.lead(leadership.term(), System.nanoTime());
+        parts.lessor.lead(leadership.term(), System.nanoTime());
       } else if (!leads && leading != 0) {
         leading = 0;
-        lessor.follow();
+        parts.lessor.follow();
       }
     }
 
@@ -571,12 +271,12 @@ public final class RunningMember implements Member {
 
     @Override
     public void clusterChanged(Cluster cluster) {
-      network.follow(cluster);
+      parts.network.follow(cluster);
     }
 
     @Override
     public void published() {
-      comparison.beforeServing(RunningMember.this::openFront);
+      parts.comparison.beforeServing(RunningMember.this::openFront);
     }
 
     /// The others must still hear from this member that it knows, and it may have been asked by one
@@ -584,50 +284,8 @@ public final class RunningMember implements Member {
     @Override
     public void removed() {
       long millis = (long) config.timing().electionTicks() * config.timing().tickMillis();
-      var _ = raftStage.loop().schedule(RunningMember.this::removed, millis, TimeUnit.MILLISECONDS);
+      var _ = parts.raftStage.loop().schedule(RunningMember.this::removed, millis, TimeUnit.MILLISECONDS);
     }
-  }
-
-  /// Passes what the apply stage tells on to stages that are made after it.
-  private final class Observers implements StateObserver {
-    @Override
-    public void applied(io.kvorum.node.core.kv.Applied applied) {
-      compaction.applied(applied);
-    }
-
-    @Override
-    public void restored(View view) {
-      compaction.restored(view);
-    }
-  }
-
-  private ApplyStage.Restored restore(Snapshot snapshot) {
-    Path received = snapshotFetch.takeFetched(snapshot);
-    StateHolder.Opened opened = home.replaceBy(received, snapshot.position());
-    try (View view = opened.kv().view()) {
-      return new ApplyStage.Restored(opened.kv(), StateHolder.cluster(view));
-    }
-  }
-
-  /// Where log and state meet when a snapshot replaces both.
-  private final class Restores implements LogStage.Restores {
-    @Override
-    public CompletableFuture<?> restored(Snapshot snapshot) {
-      return apply.restored(snapshot);
-    }
-
-    @Override
-    public void logFollows(Snapshot snapshot) {
-      home.logFollows(snapshot.position());
-    }
-  }
-
-  private Cluster cluster() {
-    return apply.cluster();
-  }
-
-  private long appliedIndex() {
-    return apply.appliedIndex();
   }
 
   // ---- End
@@ -649,7 +307,7 @@ public final class RunningMember implements Member {
 
   @Override
   public LocalStatus status() {
-    return backend;
+    return parts.backend;
   }
 
   @Override
@@ -658,22 +316,22 @@ public final class RunningMember implements Member {
       return;
     }
     stopping.set(true);
-    backend.drain();
+    parts.backend.drain();
     if (graceful) {
       handOver();
-      streams.stop();
+      parts.streams.stop();
     }
     front.close(graceful ? DRAIN_MILLIS : 0);
-    closeStages(graceful);
+    parts.close(graceful);
   }
 
   /// Lets another member lead first, so that clients hardly notice.
   private void handOver() {
-    raftStage.post(Replica::maybeHandOver);
+    parts.raftStage.post(Replica::maybeHandOver);
     long electionMillis = (long) config.timing().electionTicks() * config.timing().tickMillis();
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(electionMillis);
-    boolean others = cluster().membership().voters().size() > 1;
-    while (others && backend.leader().memberId() == self.value() && System.nanoTime() < deadline) {
+    boolean others = parts.cluster().membership().voters().size() > 1;
+    while (others && parts.backend.leader().memberId() == self.value() && System.nanoTime() < deadline) {
       sleepShortly();
     }
   }
@@ -684,27 +342,5 @@ public final class RunningMember implements Member {
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
-  }
-
-  private void closeStages(boolean graceful) {
-    raftStage.close();
-    network.close();
-    housekeeping.close();
-    snapshotFetch.close();
-    log.close();
-    apply.close();
-    compaction.close();
-    hub.close();
-    slowReaders.shutdownNow();
-    hashes.close();
-    authentication.close();
-    watchReader.shutdownNow();
-    port.close();
-    recovered.log().close();
-    views.close();
-    if (graceful) {
-      home.current().store().flush();
-    }
-    home.close();
   }
 }

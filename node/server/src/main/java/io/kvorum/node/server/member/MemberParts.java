@@ -1,0 +1,483 @@
+package io.kvorum.node.server.member;
+
+import java.util.function.Consumer;
+import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.server.front.ClientFront;
+import io.kvorum.node.server.stage.MemberEvents;
+import io.kvorum.node.server.status.LocalStatus;
+
+import io.kvorum.node.runtime.config.NodeConfig;
+
+import io.grpc.BindableService;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.protobuf.services.HealthStatusManager;
+import io.kvorum.node.core.kv.Compaction;
+import io.kvorum.node.core.kv.Kv;
+import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.lease.LeaseSettings;
+import io.kvorum.node.core.lease.Lessor;
+import io.kvorum.node.core.raft.Leadership;
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.raft.Raft;
+import io.kvorum.node.core.raft.RaftConfig;
+import io.kvorum.node.core.raft.RoleName;
+import io.kvorum.node.core.raft.Snapshot;
+import io.kvorum.node.core.replica.ApplyWork;
+import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.LogWork;
+import io.kvorum.node.core.replica.MemberRecord;
+import io.kvorum.node.core.replica.Replica;
+import io.kvorum.node.core.replica.ReplicaConfig;
+import io.kvorum.node.core.replica.ReplicaEvents;
+import io.kvorum.node.core.replica.RequestIds;
+import io.kvorum.node.core.replica.SnapshotOffer;
+import io.kvorum.node.core.replica.Stages;
+import io.kvorum.node.server.config.MemberConfig.Founding;
+import io.kvorum.node.server.config.MemberConfig.NamedMember;
+import io.kvorum.node.server.stage.MemberEvents.StopReason;
+import io.kvorum.node.server.api.Admission;
+import io.kvorum.node.server.api.PreconditionInterceptor;
+import io.kvorum.node.server.api.ClusterService;
+import io.kvorum.node.server.maintenance.Defragmentation;
+import io.kvorum.node.server.api.KvService;
+import io.kvorum.node.server.maintenance.MaintenanceService;
+import io.kvorum.node.server.api.OpenStreams;
+import io.kvorum.node.server.maintenance.VersionTrailer;
+import io.kvorum.node.server.auth.Authentication;
+import io.kvorum.node.server.auth.OpenPeerPortWarning;
+import io.kvorum.node.server.comparison.StateComparison;
+import io.kvorum.node.server.comparison.StateHashes;
+import io.kvorum.node.runtime.config.Version;
+import io.kvorum.node.server.lease.LeaseRequests;
+import io.kvorum.node.server.lease.LeaseDriver;
+import io.kvorum.node.server.lease.LeaseObserver;
+import io.kvorum.node.server.lease.LeaseService;
+import io.kvorum.node.runtime.limits.HeapGrowth;
+import io.kvorum.node.server.lock.ConcurrencyServices;
+import io.kvorum.node.server.peer.PeerNetwork;
+import io.kvorum.node.server.peer.PeerPort;
+import io.kvorum.node.server.snapshot.SnapshotFetch;
+import io.kvorum.node.server.snapshot.SnapshotSender;
+import io.kvorum.node.server.snapshot.StateHolder;
+import io.kvorum.node.server.stage.RaftStage;
+import io.kvorum.node.server.stage.ApplyStage;
+import io.kvorum.node.server.stage.CompactionStage;
+import io.kvorum.node.server.stage.LogStage;
+import io.kvorum.node.server.stage.StateObserver;
+import io.kvorum.node.server.stage.LatestView;
+import io.kvorum.node.storage.rocksdb.RocksStore;
+import io.kvorum.node.storage.rocksdb.StoreSettings;
+import io.kvorum.node.server.v2.V2Api;
+import io.kvorum.node.server.watch.WatchHub;
+import io.kvorum.node.server.watch.WatchService;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The wiring of a member: creates its parts and connects them. [RunningMember] starts and stops
+/// them.
+///
+/// Threads: the Raft loop (which also carries the peer connections), the log stage, the apply stage,
+/// compaction, the watch hub and its reader, two slow readers, and the log trimmer. Client
+/// connections run on the event loops of the client ports.
+final class MemberParts {
+
+  /// Large ranges and hashes at the same time; each occupies a core.
+  private static final int SLOW_READERS = 2;
+
+  private static final int MAX_WAITING_SLOW_READS = 1_000;
+
+  /// A learner or follower that is a few seconds behind at full load is not sent a snapshot.
+  private static final int MAX_PENDING_REQUESTS = 20_000;
+
+  /// What proposals may hold that wait: they stand once more in the log's memory and in messages.
+  private static final int PENDING_SHARE_OF_HEAP = 8;
+
+  private static final int MAX_UNAPPLIED_ENTRIES = 20_000;
+
+  /// How long a connection must have held to count as healthy in membership changes.
+  private static final int HEALTH_MILLIS = 5_000;
+
+  private static final int FRAGMENT_OVERHEAD_BYTES = 512 << 10;
+
+  private final MemberConfig config;
+  private final MemberId self;
+  private final SecureRandom random = new SecureRandom();
+
+  final RequestIds ids = new RequestIds(random.nextLong());
+  final OpenStreams streams = new OpenStreams();
+  private final PeerPort port;
+  final RaftStage raftStage;
+  final StateHolder home;
+  final MemberRecovery.Recovered recovered;
+  private final LatestView views;
+  final MemberBackend backend;
+  private final ThreadPoolExecutor slowReaders;
+  private final ExecutorService watchReader;
+  final WatchHub hub;
+  final Lessor lessor;
+  final LeaseRequests leases;
+  final PeerNetwork network;
+  final SnapshotSender snapshotSender;
+  private final SnapshotFetch snapshotFetch;
+  final StateHashes hashes;
+  final StateComparison comparison;
+  final ApplyStage apply;
+  final LogStage log;
+  final CompactionStage compaction;
+  final LogTrimmer housekeeping;
+  private final Admission admission;
+  final Authentication authentication;
+  private final ClusterService clusterService;
+  final V2Api v2;
+
+  /// @param failed called when a part fails, from any thread
+  /// @param removed called when a peer reports that this member was removed
+  MemberParts(
+      MemberConfig config,
+      PeerPort port,
+      ClientFront front,
+      MemberEvents events,
+      Consumer<Throwable> failed,
+      Runnable removed) {
+    this.config = config;
+    this.port = port;
+    self = new MemberId(config.identity().memberId());
+    NodeConfig.Timing timing = config.timing();
+    raftStage = new RaftStage(port.loops().next(), timing.tickMillis(), failed);
+    long heapBytes = Runtime.getRuntime().maxMemory();
+    home = new StateHolder(config.folders().state(), StoreSettings.beside(heapBytes), failed::accept);
+    recovered = recover(config, home);
+    views = new LatestView(home.current().kv().view());
+    slowReaders = slowReaders();
+    watchReader =
+        Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().name("watch-reader").daemon().factory());
+    backend =
+        new MemberBackend(
+            config,
+            new MemberBackend.Parts(
+                raftStage, views, home, ids, slowReaders, this::cluster, this::appliedIndex));
+    long fragmentBytes = config.limits().maxRequestBytes() + (long) FRAGMENT_OVERHEAD_BYTES;
+    hub =
+        new WatchHub(
+            backend,
+            watchReader,
+            backend.counters(),
+            new WatchHub.Settings(
+                timing.watchProgressInterval().toNanos(),
+                fragmentBytes,
+                heapBytes / 8,
+                heapBytes / 4,
+                front::isShortOfMemory),
+            failed);
+    try (View view = views.retain()) {
+      authentication =
+          new Authentication(
+              backend, config.auth(), timing.requestTimeoutMillis(), view.appliedIndex());
+      lessor =
+          new Lessor(
+              LeaseSettings.standard(timing.tickMillis(), timing.electionTicks()),
+              view,
+              System.nanoTime());
+    }
+    snapshotSender = new SnapshotSender(home, config.folders().received(), backend.counters());
+    network =
+        new PeerNetwork(
+            config,
+            raftStage,
+            port,
+            backend,
+            new PeerNetwork.Hooks(removed, snapshotSender::isReading));
+    snapshotFetch =
+        new SnapshotFetch(
+            home,
+            config.folders().received(),
+            network,
+            raftStage,
+            backend.counters(),
+            failed);
+    hashes = new StateHashes(backend);
+    comparison =
+        new StateComparison(
+            backend,
+            hashes,
+            network.leaderClient(),
+            config.comparisons(),
+            raftStage.loop(),
+            failed);
+    leases =
+        new LeaseRequests(
+            backend, lessor, raftStage, network.leaderClient(), timing.requestTimeoutMillis());
+    clusterService =
+        new ClusterService(backend, ids, network.leaderClient(), MemberParts::unixSeconds);
+    v2 =
+        new V2Api(
+            backend,
+            clusterService,
+            config.identity().name(),
+            config.limits().maxRequestBytes(),
+            MemberParts::unixNanos);
+    apply =
+        new ApplyStage(
+            home.current().kv(),
+            recovered.cluster(),
+            new ApplyStage.Wiring(
+                raftStage,
+                views,
+                this::restore,
+                new LeaseObserver(lessor, backend.counters()),
+                observers(),
+                events),
+            failed);
+    log =
+        new LogStage(
+            recovered.log().log(),
+            number -> raftStage.post(replica -> replica.synced(number)),
+            new Restores(),
+            events,
+            failed);
+    compaction =
+        new CompactionStage(
+            () -> new Compaction(home.current().store()),
+            home::retireReplaced,
+            home::requestFlush,
+            apply,
+            failed);
+    housekeeping =
+        new LogTrimmer(
+            home,
+            raftStage,
+            this::appliedIndex,
+            HeapGrowth.ofProcess(backend.answerMemory()::taken),
+            failed);
+    admission = new Admission(backend, ids, config.limits().maxRequestBytes());
+  }
+
+  private static MemberRecovery.Recovered recover(MemberConfig config, StateHolder home) {
+    try {
+      return MemberRecovery.recover(config, home);
+    } catch (RuntimeException | Error failure) {
+      home.close();
+      throw failure;
+    }
+  }
+
+  private List<StateObserver> observers() {
+    var observers = new ArrayList<StateObserver>(List.of(hub));
+    observers.addAll(authentication.observers());
+    observers.add(backend.featureLevels());
+    if (config.peers().isOpen()) {
+      observers.add(new OpenPeerPortWarning());
+    }
+    observers.add(v2.observer());
+    observers.add(new Observers());
+    return observers;
+  }
+
+  private static ThreadPoolExecutor slowReaders() {
+    var pool =
+        new ThreadPoolExecutor(
+            SLOW_READERS,
+            SLOW_READERS,
+            1,
+            TimeUnit.MINUTES,
+            new ArrayBlockingQueue<>(MAX_WAITING_SLOW_READS),
+            Thread.ofPlatform().name("slow-reader-", 0).daemon().factory());
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
+  }
+
+  /// Creates the replica, which reports to `events`.
+  Replica replica(ReplicaEvents events) {
+    NodeConfig.Timing timing = config.timing();
+    NodeConfig.Limits limits = config.limits();
+    var raft =
+        new Raft(
+            RaftConfig.standard(self, timing.electionTicks(), 1)
+                .within(Runtime.getRuntime().maxMemory()),
+            recovered.restored(),
+            recovered.log().log(),
+            new SplittableRandom(random.nextLong()));
+    if (recovered.cluster().membership().voters().equals(List.of(self))) {
+      raft.campaign();
+    }
+    var replicaConfig =
+        new ReplicaConfig(
+            self,
+            ticks(timing.requestTimeoutMillis()),
+            timing.electionTicks(),
+            timing.hastensFirstElection(),
+            ticks(HEALTH_MILLIS),
+            MAX_PENDING_REQUESTS,
+            Runtime.getRuntime().maxMemory() / PENDING_SHARE_OF_HEAP,
+            MAX_UNAPPLIED_ENTRIES,
+            limits.maxLearners(),
+            limits.strictReconfiguration(),
+            limits.catchUpEntries());
+    var attributes =
+        new MemberRecord.Attributes(
+            config.identity().name(),
+            config.advertiseClientUrls(),
+            config.versions().api(),
+            offeredFeatureLevel(limits.maxFeatureLevel()));
+    return new Replica(
+        replicaConfig,
+        raft,
+        ids,
+        new Replica.Start(
+            recovered.cluster(),
+            recovered.restored().applied().index(),
+            recovered.featureLevel(),
+            attributes),
+        new Replica.Ports(new StagePorts(), network.outbox(), raftStage.answers(), events));
+  }
+
+  /// The level that the member publishes. The cluster rises to the lowest of its members'.
+  private static int offeredFeatureLevel(int limit) {
+    return limit == 0 ? Kv.MAX_FEATURE_LEVEL : Math.min(limit, Kv.MAX_FEATURE_LEVEL);
+  }
+
+  private int ticks(long millis) {
+    return (int) Math.ceilDiv(millis, (long) config.timing().tickMillis());
+  }
+
+  /// Creates the gRPC services for clients, each behind the interceptors.
+  List<ServerServiceDefinition> services() {
+    var gate = new PreconditionInterceptor(backend);
+    var keys =
+        new KvService(
+            backend, admission, config.limits().maxTxnOperations(), compaction::whenFinished);
+    var leaseService = new LeaseService(backend, admission, lessor, leases, streams);
+    var concurrency = new ConcurrencyServices(backend, keys, leaseService, hub, streams);
+    Stream<BindableService> own =
+        Stream.of(
+            keys,
+            new WatchService(hub, backend, streams),
+            leaseService,
+            clusterService,
+            () ->
+                ServerInterceptors.intercept(
+                    new MaintenanceService(
+                        backend,
+                        admission,
+                        config.versions().api(),
+                        new Defragmentation(
+                            () -> home.current().store().defragment(), backend.counters())),
+                    new VersionTrailer(Version.product(), backend::featureLevel)),
+            authentication.service(admission),
+            new HealthStatusManager().getHealthService());
+    return Stream.concat(own, concurrency.services().stream())
+        .map(service -> ServerInterceptors.intercept(service, authentication.interceptor(), gate))
+        .toList();
+  }
+
+  private static long unixNanos() {
+    Instant now = Instant.now();
+    return Math.addExact(Math.multiplyExact(now.getEpochSecond(), 1_000_000_000L), now.getNano());
+  }
+
+  private static long unixSeconds() {
+    return System.currentTimeMillis() / 1_000;
+  }
+
+  // ---- Between the parts
+
+  /// The ports of the replica.
+  private final class StagePorts implements Stages {
+    @Override
+    public void log(LogWork work) {
+      log.accept(work);
+    }
+
+    @Override
+    public void apply(ApplyWork work) {
+      apply.accept(work);
+    }
+
+    @Override
+    public void fetch(SnapshotOffer offer) {
+      snapshotFetch.start(offer);
+    }
+  }
+
+  /// Passes what the apply stage tells on to stages that are made after it.
+  private final class Observers implements StateObserver {
+    @Override
+    public void applied(io.kvorum.node.core.kv.Applied applied) {
+      compaction.applied(applied);
+    }
+
+    @Override
+    public void restored(View view) {
+      compaction.restored(view);
+    }
+  }
+
+  private ApplyStage.Restored restore(Snapshot snapshot) {
+    Path received = snapshotFetch.takeFetched(snapshot);
+    StateHolder.Opened opened = home.replaceBy(received, snapshot.position());
+    try (View view = opened.kv().view()) {
+      return new ApplyStage.Restored(opened.kv(), StateHolder.cluster(view));
+    }
+  }
+
+  /// Where log and state meet when a snapshot replaces both.
+  private final class Restores implements LogStage.Restores {
+    @Override
+    public CompletableFuture<?> restored(Snapshot snapshot) {
+      return apply.restored(snapshot);
+    }
+
+    @Override
+    public void logFollows(Snapshot snapshot) {
+      home.logFollows(snapshot.position());
+    }
+  }
+
+  Cluster cluster() {
+    return apply.cluster();
+  }
+
+  long appliedIndex() {
+    return apply.appliedIndex();
+  }
+
+
+  /// Closes the parts. A graceful close flushes the state, so that the next start replays less.
+  void close(boolean graceful) {
+    raftStage.close();
+    network.close();
+    housekeeping.close();
+    snapshotFetch.close();
+    log.close();
+    apply.close();
+    compaction.close();
+    hub.close();
+    slowReaders.shutdownNow();
+    hashes.close();
+    authentication.close();
+    watchReader.shutdownNow();
+    port.close();
+    recovered.log().close();
+    views.close();
+    if (graceful) {
+      home.current().store().flush();
+    }
+    home.close();
+  }
+}
