@@ -64,19 +64,16 @@ import org.jspecify.annotations.Nullable;
 
 /// Users and roles, as clients call them.
 final class AuthService extends AuthGrpc.AuthImplBase {
-  /// Users change at the pace of people; who still finds other users after so many tries is told.
-  private static final int MAX_SIGN_IN_ATTEMPTS = 10;
-
   private final Backend backend;
   private final Admission admission;
   private final Passwords passwords;
-  private final TokenProvider tokens;
+  private final Logins logins;
 
   AuthService(Backend backend, Admission admission, Passwords passwords, TokenProvider tokens) {
     this.backend = backend;
     this.admission = admission;
     this.passwords = passwords;
-    this.tokens = tokens;
+    this.logins = new Logins(backend, admission, passwords, tokens);
   }
 
   // ---- Changes
@@ -241,135 +238,45 @@ final class AuthService extends AuthGrpc.AuthImplBase {
 
   // ---- Reads
 
-  /// A read of the accounts as fresh as a linearizable read of keys.
-  abstract static class Reading<T> extends UnaryCall<T> {
-    private final ClientIdentity caller;
-
-    Reading(Backend backend, StreamObserver<T> client) {
-      super(backend, client);
-      caller = ClientIdentity.Credentials.current().caller();
-    }
-
-    abstract T response(Accounts accounts, ResponseHeader header);
-
-    /// What a user who is not root may see all the same.
-    boolean isOwn(Identity identity, Accounts accounts) {
-      return false;
-    }
-
-    @Nullable ApiError refusalOf(Accounts accounts) {
-      return null;
-    }
-
-    void start() {
-      if (backend.readsAlone()) {
-        serve();
-      } else {
-        backend.submit(new Request.Read(this));
-      }
-    }
-
-    @Override
-    protected void succeeded(Answer answer) {
-      serve();
-    }
-
-    private void serve() {
-      Accounts accounts = backend.accounts();
-      ApiError refusal = caller.refusal(accounts, Access::root);
-      if (refusal != null
-          && caller instanceof ClientIdentity.Known(Identity identity)
-          && !identity.user().isEmpty()
-          && accounts.user(identity.user()).isPresent()
-          && isOwn(identity, accounts)) {
-        refusal = null;
-      }
-      if (refusal == null) {
-        refusal = refusalOf(accounts);
-      }
-      if (refusal == null) {
-        respond(response(accounts, header(backend.revision())));
-      } else {
-        fail(refusal);
-      }
-    }
-  }
-
   @Override
   public void authStatus(AuthStatusRequest request, StreamObserver<AuthStatusResponse> client) {
-    new Reading<>(backend, client) {
-      @Override
-      AuthStatusResponse response(Accounts accounts, ResponseHeader header) {
-        return AuthStatusResponse.newBuilder()
+    new AccountsRead<>(backend, client, (accounts, header) -> AuthStatusResponse.newBuilder()
             .setHeader(header)
             .setEnabled(accounts.enabled())
             .setAuthRevision(accounts.revision())
-            .build();
-      }
-    }.start();
+            .build()).start();
   }
 
   @Override
   public void userGet(AuthUserGetRequest request, StreamObserver<AuthUserGetResponse> client) {
-    new Reading<>(backend, client) {
-      @Override
-      boolean isOwn(Identity identity, Accounts accounts) {
-        return identity.user().equals(request.getName());
-      }
-
-      @Override
-      @Nullable ApiError refusalOf(Accounts accounts) {
-        return accounts.user(request.getName()).isEmpty() ? ApiError.USER_NOT_FOUND : null;
-      }
-
-      @Override
-      AuthUserGetResponse response(Accounts accounts, ResponseHeader header) {
-        var response = AuthUserGetResponse.newBuilder().setHeader(header);
+    new AccountsRead<>(backend, client, (identity, _) -> identity.user().equals(request.getName()), accounts -> accounts.user(request.getName()).isEmpty() ? ApiError.USER_NOT_FOUND : null, (accounts, header) -> {
+var response = AuthUserGetResponse.newBuilder().setHeader(header);
         accounts.user(request.getName()).ifPresent(user -> response.addAllRoles(user.roles()));
         return response.build();
-      }
-    }.start();
+}).start();
   }
 
   @Override
   public void userList(AuthUserListRequest request, StreamObserver<AuthUserListResponse> client) {
-    new Reading<>(backend, client) {
-      @Override
-      AuthUserListResponse response(Accounts accounts, ResponseHeader header) {
-        return AuthUserListResponse.newBuilder()
+    new AccountsRead<>(backend, client, (accounts, header) -> AuthUserListResponse.newBuilder()
             .setHeader(header)
             .addAllUsers(accounts.users().stream().map(User::name).toList())
-            .build();
-      }
-    }.start();
+            .build()).start();
   }
 
   @Override
   public void roleGet(AuthRoleGetRequest request, StreamObserver<AuthRoleGetResponse> client) {
-    new Reading<>(backend, client) {
-      @Override
-      boolean isOwn(Identity identity, Accounts accounts) {
-        return accounts
+    new AccountsRead<>(backend, client, (identity, accounts) -> accounts
             .user(identity.user())
             .filter(user -> user.roles().contains(request.getRole()))
-            .isPresent();
-      }
-
-      @Override
-      @Nullable ApiError refusalOf(Accounts accounts) {
-        return accounts.role(request.getRole()).isEmpty() ? ApiError.ROLE_NOT_FOUND : null;
-      }
-
-      @Override
-      AuthRoleGetResponse response(Accounts accounts, ResponseHeader header) {
-        var response = AuthRoleGetResponse.newBuilder().setHeader(header);
+            .isPresent(), accounts -> accounts.role(request.getRole()).isEmpty() ? ApiError.ROLE_NOT_FOUND : null, (accounts, header) -> {
+var response = AuthRoleGetResponse.newBuilder().setHeader(header);
         accounts
             .role(request.getRole())
             .ifPresent(role ->
                 role.permissions().forEach(permission -> response.addPerm(written(permission))));
         return response.build();
-      }
-    }.start();
+}).start();
   }
 
   private static io.kvorum.node.proto.auth.Permission written(Permission permission) {
@@ -387,15 +294,10 @@ final class AuthService extends AuthGrpc.AuthImplBase {
 
   @Override
   public void roleList(AuthRoleListRequest request, StreamObserver<AuthRoleListResponse> client) {
-    new Reading<>(backend, client) {
-      @Override
-      AuthRoleListResponse response(Accounts accounts, ResponseHeader header) {
-        return AuthRoleListResponse.newBuilder()
+    new AccountsRead<>(backend, client, (accounts, header) -> AuthRoleListResponse.newBuilder()
             .setHeader(header)
             .addAllRoles(accounts.roles().stream().map(Role::name).toList())
-            .build();
-      }
-    }.start();
+            .build()).start();
   }
 
   // ---- Signing in
@@ -403,108 +305,6 @@ final class AuthService extends AuthGrpc.AuthImplBase {
   @Override
   public void authenticate(
       AuthenticateRequest request, StreamObserver<AuthenticateResponse> client) {
-    new SignIn(request, client, CallOrigin.current(), 1).start();
-  }
-
-  /// One attempt: the accounts are read fresh, the password is compared, and the log takes the
-  /// token if the accounts are still the same.
-  private final class SignIn extends UnaryCall<AuthenticateResponse> {
-    private final AuthenticateRequest request;
-    private final StreamObserver<AuthenticateResponse> client;
-    private final @Nullable SocketAddress remote;
-    private final int attempt;
-
-    /// @param remote the address it came from
-    SignIn(
-        AuthenticateRequest request,
-        StreamObserver<AuthenticateResponse> client,
-        @Nullable SocketAddress remote,
-        int attempt) {
-      super(AuthService.this.backend, client);
-      this.request = request;
-      this.client = client;
-      this.remote = remote;
-      this.attempt = attempt;
-    }
-
-    void start() {
-      if (backend.readsAlone()) {
-        compare();
-      } else {
-        backend.submit(new Request.Read(this));
-      }
-    }
-
-    @Override
-    protected void succeeded(Answer answer) {
-      compare();
-    }
-
-    private void compare() {
-      Accounts accounts = backend.accounts();
-      if (!accounts.enabled()) {
-        fail(ApiError.AUTH_NOT_ENABLED);
-      } else if (!passwords.offerComparison(remote, this::isOpen, () -> compare(accounts))) {
-        fail(ApiError.TOO_MANY_REQUESTS);
-      }
-    }
-
-    private void compare(Accounts accounts) {
-      Optional<User> user = accounts.user(request.getName());
-      if (user.isEmpty()) {
-        passwords.matchNobody(request.getPassword());
-        reject(ApiError.AUTH_FAILED, "no such user");
-      } else if (user.get().passwordless()) {
-        reject(ApiError.PASSWORDLESS_USER, "the user has no password");
-      } else if (passwords.matches(request.getPassword(), user.get().passwordHash())) {
-        propose(accounts.revision());
-      } else {
-        reject(ApiError.AUTH_FAILED, "invalid password");
-      }
-    }
-
-    /// @param cause for the log: strangers are not told whether there is such a user
-    private void reject(ApiError error, String cause) {
-      RefusalLog.LOGINS.note(remote, cause + ", user " + request.getName());
-      fail(error);
-    }
-
-    private void propose(long authRevision) {
-      TokenProvider.Draft draft;
-      try {
-        draft = tokens.draft();
-      } catch (UnsupportedOperationException verifiesOnly) {
-        fail(ApiError.CANNOT_SIGN_TOKENS);
-        return;
-      }
-      admission.admit(
-          new AuthCommand.Authenticate(request.getName(), draft.digest(), authRevision),
-          new UnaryCall<>(backend, client) {
-            @Override
-            protected void answered(Answer answer) {
-              boolean stale =
-                  answer instanceof Answer.Applied(Outcome.Unauthorized(AuthRefusal reason))
-                      && reason == AuthRefusal.OLD_REVISION;
-              if (stale && attempt < MAX_SIGN_IN_ATTEMPTS) {
-                new SignIn(request, client, remote, attempt + 1).start();
-              } else {
-                super.answered(answer);
-              }
-            }
-
-            @Override
-            protected void succeeded(Answer answer) {
-              if (answer instanceof Answer.Applied(Outcome.Authenticated done)) {
-                respond(
-                    AuthenticateResponse.newBuilder()
-                        .setHeader(header(done.revision()))
-                        .setToken(draft.finish(done))
-                        .build());
-              } else {
-                throw Invariant.unreachable("signing in is answered by a token");
-              }
-            }
-          });
-    }
+    logins.authenticate(request, client);
   }
 }

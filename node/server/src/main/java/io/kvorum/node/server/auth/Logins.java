@@ -1,0 +1,188 @@
+package io.kvorum.node.server.auth;
+
+import io.grpc.stub.StreamObserver;
+import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.kv.Access;
+import io.kvorum.node.core.kv.Accounts;
+import io.kvorum.node.core.kv.AuthCommand;
+import io.kvorum.node.core.kv.AuthRefusal;
+import io.kvorum.node.core.kv.Bytes;
+import io.kvorum.node.core.kv.Identity;
+import io.kvorum.node.core.kv.Outcome;
+import io.kvorum.node.core.kv.Permission;
+import io.kvorum.node.core.kv.Role;
+import io.kvorum.node.core.kv.User;
+import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.core.replica.Request;
+import io.kvorum.node.proto.etcd.AuthDisableRequest;
+import io.kvorum.node.proto.etcd.AuthDisableResponse;
+import io.kvorum.node.proto.etcd.AuthEnableRequest;
+import io.kvorum.node.proto.etcd.AuthEnableResponse;
+import io.kvorum.node.proto.etcd.AuthGrpc;
+import io.kvorum.node.proto.etcd.AuthRoleAddRequest;
+import io.kvorum.node.proto.etcd.AuthRoleAddResponse;
+import io.kvorum.node.proto.etcd.AuthRoleDeleteRequest;
+import io.kvorum.node.proto.etcd.AuthRoleDeleteResponse;
+import io.kvorum.node.proto.etcd.AuthRoleGetRequest;
+import io.kvorum.node.proto.etcd.AuthRoleGetResponse;
+import io.kvorum.node.proto.etcd.AuthRoleGrantPermissionRequest;
+import io.kvorum.node.proto.etcd.AuthRoleGrantPermissionResponse;
+import io.kvorum.node.proto.etcd.AuthRoleListRequest;
+import io.kvorum.node.proto.etcd.AuthRoleListResponse;
+import io.kvorum.node.proto.etcd.AuthRoleRevokePermissionRequest;
+import io.kvorum.node.proto.etcd.AuthRoleRevokePermissionResponse;
+import io.kvorum.node.proto.etcd.AuthStatusRequest;
+import io.kvorum.node.proto.etcd.AuthStatusResponse;
+import io.kvorum.node.proto.etcd.AuthUserAddRequest;
+import io.kvorum.node.proto.etcd.AuthUserAddResponse;
+import io.kvorum.node.proto.etcd.AuthUserChangePasswordRequest;
+import io.kvorum.node.proto.etcd.AuthUserChangePasswordResponse;
+import io.kvorum.node.proto.etcd.AuthUserDeleteRequest;
+import io.kvorum.node.proto.etcd.AuthUserDeleteResponse;
+import io.kvorum.node.proto.etcd.AuthUserGetRequest;
+import io.kvorum.node.proto.etcd.AuthUserGetResponse;
+import io.kvorum.node.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.node.proto.etcd.AuthUserGrantRoleResponse;
+import io.kvorum.node.proto.etcd.AuthUserListRequest;
+import io.kvorum.node.proto.etcd.AuthUserListResponse;
+import io.kvorum.node.proto.etcd.AuthUserRevokeRoleRequest;
+import io.kvorum.node.proto.etcd.AuthUserRevokeRoleResponse;
+import io.kvorum.node.proto.etcd.AuthenticateRequest;
+import io.kvorum.node.proto.etcd.AuthenticateResponse;
+import io.kvorum.node.proto.etcd.ResponseHeader;
+import io.kvorum.node.server.api.Admission;
+import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.ClientIdentity;
+import io.kvorum.node.server.api.ResponseWriter;
+import io.kvorum.node.server.api.UnaryCall;
+import io.kvorum.node.runtime.logging.RefusalLog;
+import java.net.SocketAddress;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// The `Authenticate` call: checks a password and issues a token.
+final class Logins {
+
+  /// An attempt is repeated when users or roles change during it. They rarely do.
+  private static final int MAX_ATTEMPTS = 10;
+
+  private final Backend backend;
+  private final Admission admission;
+  private final Passwords passwords;
+  private final TokenProvider tokens;
+
+  Logins(Backend backend, Admission admission, Passwords passwords, TokenProvider tokens) {
+    this.backend = backend;
+    this.admission = admission;
+    this.passwords = passwords;
+    this.tokens = tokens;
+  }
+
+  void authenticate(AuthenticateRequest request, StreamObserver<AuthenticateResponse> client) {
+    new Attempt(request, client, CallOrigin.current(), 1).start();
+  }
+
+  /// One attempt: the accounts are read fresh, the password is compared, and the log takes the
+  /// token if the accounts are still the same.
+  private final class Attempt extends UnaryCall<AuthenticateResponse> {
+    private final AuthenticateRequest request;
+    private final StreamObserver<AuthenticateResponse> client;
+    private final @Nullable SocketAddress remote;
+    private final int attempt;
+
+    /// @param remote the address it came from
+    Attempt(
+        AuthenticateRequest request,
+        StreamObserver<AuthenticateResponse> client,
+        @Nullable SocketAddress remote,
+        int attempt) {
+      super(Logins.this.backend, client);
+      this.request = request;
+      this.client = client;
+      this.remote = remote;
+      this.attempt = attempt;
+    }
+
+    void start() {
+      if (backend.readsAlone()) {
+        compare();
+      } else {
+        backend.submit(new Request.Read(this));
+      }
+    }
+
+    @Override
+    protected void succeeded(Answer answer) {
+      compare();
+    }
+
+    private void compare() {
+      Accounts accounts = backend.accounts();
+      if (!accounts.enabled()) {
+        fail(ApiError.AUTH_NOT_ENABLED);
+      } else if (!passwords.offerComparison(remote, this::isOpen, () -> compare(accounts))) {
+        fail(ApiError.TOO_MANY_REQUESTS);
+      }
+    }
+
+    private void compare(Accounts accounts) {
+      Optional<User> user = accounts.user(request.getName());
+      if (user.isEmpty()) {
+        passwords.matchNobody(request.getPassword());
+        reject(ApiError.AUTH_FAILED, "no such user");
+      } else if (user.get().passwordless()) {
+        reject(ApiError.PASSWORDLESS_USER, "the user has no password");
+      } else if (passwords.matches(request.getPassword(), user.get().passwordHash())) {
+        propose(accounts.revision());
+      } else {
+        reject(ApiError.AUTH_FAILED, "invalid password");
+      }
+    }
+
+    /// @param cause for the log: strangers are not told whether there is such a user
+    private void reject(ApiError error, String cause) {
+      RefusalLog.LOGINS.note(remote, cause + ", user " + request.getName());
+      fail(error);
+    }
+
+    private void propose(long authRevision) {
+      TokenProvider.Draft draft;
+      try {
+        draft = tokens.draft();
+      } catch (UnsupportedOperationException verifiesOnly) {
+        fail(ApiError.CANNOT_SIGN_TOKENS);
+        return;
+      }
+      admission.admit(
+          new AuthCommand.Authenticate(request.getName(), draft.digest(), authRevision),
+          new UnaryCall<>(backend, client) {
+            @Override
+            protected void answered(Answer answer) {
+              boolean stale =
+                  answer instanceof Answer.Applied(Outcome.Unauthorized(AuthRefusal reason))
+                      && reason == AuthRefusal.OLD_REVISION;
+              if (stale && attempt < MAX_ATTEMPTS) {
+                new Attempt(request, client, remote, attempt + 1).start();
+              } else {
+                super.answered(answer);
+              }
+            }
+
+            @Override
+            protected void succeeded(Answer answer) {
+              if (answer instanceof Answer.Applied(Outcome.Authenticated done)) {
+                respond(
+                    AuthenticateResponse.newBuilder()
+                        .setHeader(header(done.revision()))
+                        .setToken(draft.finish(done))
+                        .build());
+              } else {
+                throw Invariant.unreachable("signing in is answered by a token");
+              }
+            }
+          });
+    }
+  }
+}
