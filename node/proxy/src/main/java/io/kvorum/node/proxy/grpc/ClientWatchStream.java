@@ -30,9 +30,6 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   /// Requests that may wait for the member to answer what came before them.
   private static final int MAX_UNANSWERED = 256;
 
-  /// Answers about progress that may be owed.
-  private static final int MAX_PROGRESS_OWED = 1_000;
-
   private static final long NO_WATCH = -1;
 
   private static final String DUPLICATE = "mvcc: duplicate watch ID provided on the WatchStream";
@@ -59,7 +56,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private boolean ended;
   private long nextId;
   private ResponseHeader header = ResponseHeader.getDefaultInstance();
-  private final Progress progress = new Progress();
+  private final ProgressRequests progress = new ProgressRequests(this);
 
   /// A request that keeps its place behind creations that are not answered yet.
   private sealed interface Asked {
@@ -249,13 +246,17 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   // ---- The lane
 
   private void open(ClientWatch watch) {
+    watch.setPlace(new Place.Own(openLane().watch(watch.continued(), new OnLane(watch))));
+  }
+
+  private MemberWatchStream openLane() {
     MemberWatchStream open = lane;
     if (open == null) {
       open = new MemberWatchStream(shared.means(), identity, this);
       lane = open;
       laneIsRead = true;
     }
-    watch.setPlace(new Place.Own(open.watch(watch.continued(), new OnLane(watch))));
+    return open;
   }
 
   private void maybeReadLane() {
@@ -521,118 +522,49 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     client.sendMessage(frame);
   }
 
-  /// Answers the question how far all watches of the stream have come: lane and feeds are asked,
-  /// and when nothing has moved between them meanwhile, the lower answer holds for all.
-  private final class Progress {
-    private int owed;
-    private boolean asking;
-    private boolean disturbed;
-    private boolean laneAwaited;
-    private boolean feedsAwaited;
-    private @Nullable ResponseHeader lowest;
+  // ---- For progress requests
 
-    void ask() {
-      owed = Math.min(owed + 1, MAX_PROGRESS_OWED);
-      if (asking) {
-        repeat();
-      } else {
-        goOn();
-      }
-    }
+  /// Whether no watch is being opened, waits for its client, or lags.
+  boolean isSettled() {
+    return !ended
+        && !pausing
+        && waiting.isEmpty()
+        && asked.isEmpty()
+        && (lane == null || !lane.isCreating())
+        && !isLagging();
+  }
 
-    /// What a member was asked may have been passed over: it says nothing while it is behind.
-    private void repeat() {
-      if (laneAwaited && lane != null) {
-        lane.askProgress();
-      }
-      SharedWatchStream trunk = shared.openTrunk(identity);
-      if (feedsAwaited && trunk != null) {
-        trunk.askProgress(ClientWatchStream.this);
-      }
-    }
+  boolean isLagging() {
+    return !lagging.isEmpty();
+  }
 
-    boolean needsLane() {
-      return laneAwaited;
-    }
+  boolean usesFeeds() {
+    return shared.openTrunk(identity) != null
+        && watches.values().stream().anyMatch(watch -> watch.place() instanceof Place.Shared);
+  }
 
-    /// A watch has moved: what is known of lane and feeds may not hold for it.
-    void disturb() {
-      disturbed = true;
-    }
+  boolean usesLane() {
+    return watches.values().stream().anyMatch(watch -> watch.place() instanceof Place.Own);
+  }
 
-    /// Something has come that may have been in the way of asking.
-    void maybeGoOn() {
-      if (!asking) {
-        goOn();
-      }
+  void askFeeds() {
+    SharedWatchStream trunk = shared.openTrunk(identity);
+    if (trunk != null) {
+      trunk.askProgress(this);
     }
+  }
 
-    /// Asks, unless watches are on their way. What the lane says while a watch is being opened
-    /// there may be from before it, and does not hold for it.
-    void goOn() {
-      asking = false;
-      laneAwaited = false;
-      feedsAwaited = false;
-      if (owed == 0
-          || ended
-          || pausing
-          || !waiting.isEmpty()
-          || !asked.isEmpty()
-          || (lane != null && lane.isCreating())
-          || !lagging.isEmpty()) {
-        return;
-      }
-      asking = true;
-      disturbed = false;
-      lowest = null;
-      SharedWatchStream trunk = shared.openTrunk(identity);
-      feedsAwaited =
-          trunk != null
-              && watches.values().stream().anyMatch(watch -> watch.place() instanceof Place.Shared);
-      laneAwaited =
-          !feedsAwaited
-              || watches.values().stream().anyMatch(watch -> watch.place() instanceof Place.Own);
-      if (feedsAwaited && trunk != null) {
-        trunk.askProgress(ClientWatchStream.this);
-      }
-      if (laneAwaited) {
-        if (lane == null) {
-          lane = new MemberWatchStream(shared.means(), identity, ClientWatchStream.this);
-          laneIsRead = true;
-        }
-        lane.askProgress();
-      }
-    }
+  void askLane() {
+    openLane().askProgress();
+  }
 
-    void laneReached(ResponseHeader reached) {
-      if (laneAwaited) {
-        laneAwaited = false;
-        reached(reached);
-      }
+  void askLaneAgain() {
+    if (lane != null) {
+      lane.askProgress();
     }
+  }
 
-    void feedsReached(ResponseHeader reached) {
-      if (feedsAwaited) {
-        feedsAwaited = false;
-        reached(reached);
-      }
-    }
-
-    private void reached(ResponseHeader reached) {
-      if (lowest == null || reached.getRevision() < lowest.getRevision()) {
-        lowest = reached;
-      }
-      if (laneAwaited || feedsAwaited) {
-        return;
-      }
-      asking = false;
-      if (disturbed || !lagging.isEmpty()) {
-        goOn();
-        return;
-      }
-      for (; owed > 0; owed--) {
-        sendControl(WatchResponse.newBuilder().setHeader(lowest).setWatchId(NO_WATCH));
-      }
-    }
+  void sendProgress(ResponseHeader reached) {
+    sendControl(WatchResponse.newBuilder().setHeader(reached).setWatchId(NO_WATCH));
   }
 }

@@ -1,0 +1,132 @@
+package io.kvorum.node.proxy.grpc;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.kvorum.node.proto.etcd.ResponseHeader;
+import io.kvorum.node.proto.etcd.WatchCreateRequest;
+import io.kvorum.node.proto.etcd.WatchRequest;
+import io.kvorum.node.proto.etcd.WatchResponse;
+import io.kvorum.node.proxy.grpc.ClientWatch.Place;
+import io.kvorum.node.proxy.grpc.MemberWatchStream.Heard;
+import io.kvorum.node.proxy.grpc.MemberWatchStream.MemberWatch;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Answers a client's progress requests for a whole [ClientWatchStream].
+///
+/// It asks both the client's own stream and the shared watches. If no watch has moved between the
+/// two meanwhile, the lower revision holds for all watches. Otherwise it asks again.
+final class ProgressRequests {
+
+  /// Answers about progress that may be owed.
+  private static final int MAX_PROGRESS_OWED = 1_000;
+
+  private final ClientWatchStream stream;
+
+    private int owed;
+    private boolean asking;
+    private boolean disturbed;
+    private boolean laneAwaited;
+    private boolean feedsAwaited;
+    private @Nullable ResponseHeader lowest;
+
+    ProgressRequests(ClientWatchStream stream) {
+ this.stream = stream;
+}
+
+    void ask() {
+      owed = Math.min(owed + 1, MAX_PROGRESS_OWED);
+      if (asking) {
+        repeat();
+      } else {
+        goOn();
+      }
+    }
+
+    /// What a member was asked may have been passed over: it says nothing while it is behind.
+    private void repeat() {
+      if (laneAwaited) {
+        stream.askLaneAgain();
+      }
+      if (feedsAwaited) {
+        stream.askFeeds();
+      }
+    }
+
+    boolean needsLane() {
+      return laneAwaited;
+    }
+
+    /// A watch has moved: what is known of lane and feeds may not hold for it.
+    void disturb() {
+      disturbed = true;
+    }
+
+    /// Something has come that may have been in the way of asking.
+    void maybeGoOn() {
+      if (!asking) {
+        goOn();
+      }
+    }
+
+    /// Asks, unless watches are on their way. What the lane says while a watch is being opened
+    /// there may be from before it, and does not hold for it.
+    void goOn() {
+      asking = false;
+      laneAwaited = false;
+      feedsAwaited = false;
+      if (owed == 0 || !stream.isSettled()) {
+        return;
+      }
+      asking = true;
+      disturbed = false;
+      lowest = null;
+      feedsAwaited = stream.usesFeeds();
+      laneAwaited = !feedsAwaited || stream.usesLane();
+      if (feedsAwaited) {
+        stream.askFeeds();
+      }
+      if (laneAwaited) {
+        stream.askLane();
+      }
+    }
+
+    void laneReached(ResponseHeader reached) {
+      if (laneAwaited) {
+        laneAwaited = false;
+        reached(reached);
+      }
+    }
+
+    void feedsReached(ResponseHeader reached) {
+      if (feedsAwaited) {
+        feedsAwaited = false;
+        reached(reached);
+      }
+    }
+
+    private void reached(ResponseHeader reached) {
+      if (lowest == null || reached.getRevision() < lowest.getRevision()) {
+        lowest = reached;
+      }
+      if (laneAwaited || feedsAwaited) {
+        return;
+      }
+      asking = false;
+      if (disturbed || stream.isLagging()) {
+        goOn();
+        return;
+      }
+      for (; owed > 0; owed--) {
+        stream.sendProgress(lowest);
+      }
+    }
+}
