@@ -1,5 +1,10 @@
 package io.kvorum.node.net.tls;
 
+import javax.naming.NamingException;
+import javax.naming.directory.Attribute;
+import javax.naming.ldap.LdapName;
+import javax.naming.ldap.Rdn;
+import javax.security.auth.x500.X500Principal;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.Certificate;
@@ -10,12 +15,9 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// The common name in a certificate. Of several it is the last one of the subject, as for etcd: who
-/// has a certificate must not be somebody else here.
+/// The common name (CN) in a certificate. If the subject has several, the last one counts, as in etcd:
+/// a certificate must name the same user in both.
 public final class CommonName {
-
-  /// 2.5.4.3
-  private static final byte[] COMMON_NAME = {0x55, 0x04, 0x03};
 
   private CommonName() {}
 
@@ -33,38 +35,23 @@ public final class CommonName {
     }
   }
 
-  /// Empty when the subject has none.
+  /// The common name of a certificate's subject; empty if there is none.
   public static String of(X509Certificate certificate) {
-    try {
-      return last(certificate.getSubjectX500Principal().getEncoded());
-    } catch (IllegalArgumentException unreadable) {
-      return "";
-    }
+    return of(certificate.getSubjectX500Principal());
   }
 
-  /// A subject is a sequence of sets of pairs of a kind and a text.
-  private static String last(byte[] subject) {
-    String last = "";
-    for (Der.Value set : Der.decode(Der.decode(subject).getFirst().content())) {
-      for (Der.Value part : Der.decode(set.content())) {
-        List<Der.Value> pair = Der.decode(part.content());
-        Charset charset = pair.size() == 2 ? charset(pair.getLast()) : null;
-        if (charset != null && Arrays.equals(pair.getFirst().content(), COMMON_NAME)) {
-          last = new String(pair.getLast().content(), charset);
+  static String of(X500Principal subject) {
+    try {
+      for (Rdn part : new LdapName(subject.getName()).getRdns().reversed()) {
+        Attribute names = part.toAttributes().get("CN");
+        if (names != null) {
+          // Names within one part have no order, so none of them is the last.
+          return names.size() == 1 && names.get() instanceof String name ? name : "";
         }
       }
+      return "";
+    } catch (NamingException | IllegalArgumentException unreadable) {
+      return "";
     }
-    return last;
-  }
-
-  /// Null for what is no text.
-  private static @Nullable Charset charset(Der.Value value) {
-    return switch (value.tag()) {
-      case Der.TEXT -> StandardCharsets.UTF_8;
-      case Der.NUMERIC_TEXT, Der.PRINTABLE_TEXT, Der.LATIN_TEXT, Der.ASCII_TEXT ->
-          StandardCharsets.ISO_8859_1;
-      case Der.WIDE_TEXT -> StandardCharsets.UTF_16BE;
-      default -> null;
-    };
   }
 }

@@ -5,44 +5,37 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// Just enough of DER to put an old key format into the one the JDK reads, to write a certificate,
-/// and to read its subject.
-public final class Der {
+/// Just enough of DER to put an old key format into the one the JDK reads, and to write a
+/// certificate.
+final class Der {
 
-  public static final int BOOLEAN = 0x01;
-  public static final int INTEGER = 0x02;
-  public static final int BITS = 0x03;
-  public static final int OCTETS = 0x04;
-  public static final int OBJECT_ID = 0x06;
-  public static final int TEXT = 0x0C;
-  public static final int NUMERIC_TEXT = 0x12;
-  public static final int PRINTABLE_TEXT = 0x13;
-  public static final int LATIN_TEXT = 0x14;
-  public static final int ASCII_TEXT = 0x16;
-  public static final int SHORT_DATE = 0x17;
-  public static final int LONG_DATE = 0x18;
-  public static final int WIDE_TEXT = 0x1E;
-  public static final int SEQUENCE = 0x30;
-  public static final int SET = 0x31;
+  static final int BOOLEAN = 0x01;
+  static final int INTEGER = 0x02;
+  static final int BITS = 0x03;
+  static final int OCTETS = 0x04;
+  static final int OBJECT_ID = 0x06;
+  static final int SHORT_DATE = 0x17;
+  static final int LONG_DATE = 0x18;
+  static final int SEQUENCE = 0x30;
 
   /// The first of a value's parts that are told apart by numbers.
-  public static final int TAGGED = 0xA0;
+  static final int TAGGED = 0xA0;
 
   /// Kinds of alternative names of a certificate.
-  public static final int HOST_NAME = 0x82;
+  static final int HOST_NAME = 0x82;
 
-  public static final int ADDRESS_NAME = 0x87;
+  static final int ADDRESS_NAME = 0x87;
 
   /// The curve's name inside an EC key.
-  public static final int PARAMETERS = 0xA0;
+  static final int PARAMETERS = 0xA0;
 
   /// The public key beside the private one.
-  public static final int PUBLIC_KEY = 0xA1;
+  static final int PUBLIC_KEY = 0xA1;
 
   private Der() {}
 
   /// One value with its tag.
-  public static final class Value {
+  static final class Value {
     private final int tag;
     private final byte[] content;
 
@@ -51,16 +44,16 @@ public final class Der {
       this.content = content;
     }
 
-    public int tag() {
+    int tag() {
       return tag;
     }
 
-    public byte[] content() {
+    byte[] content() {
       return content;
     }
   }
 
-  public static byte[] sequence(byte[]... parts) {
+  static byte[] sequence(byte[]... parts) {
     var content = new ByteArrayOutputStream();
     for (byte[] part : parts) {
       content.writeBytes(part);
@@ -68,7 +61,7 @@ public final class Der {
     return encode(SEQUENCE, content.toByteArray());
   }
 
-  public static byte[] encode(int tag, byte[] content) {
+  static byte[] encode(int tag, byte[] content) {
     var encoded = new ByteArrayOutputStream();
     encoded.write(tag);
     if (content.length < 0x80) {
@@ -87,7 +80,7 @@ public final class Der {
   /// The values that stand one after the other.
   ///
   /// @throws IllegalArgumentException when the bytes are no DER
-  public static List<Value> decode(byte[] bytes) {
+  static List<Value> decode(byte[] bytes) {
     var values = new ArrayList<Value>();
     int at = 0;
     while (at < bytes.length) {
