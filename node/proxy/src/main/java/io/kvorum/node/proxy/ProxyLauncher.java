@@ -19,7 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The process around a gRPC proxy or a TCP gateway: command line, signals, and the exit code.
+/// Runs the gRPC proxy or the TCP gateway as a process: reads the command line, handles signals and
+/// returns the exit code.
 public final class ProxyLauncher {
 
   private ProxyLauncher() {}

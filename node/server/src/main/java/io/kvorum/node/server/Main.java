@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import org.slf4j.LoggerFactory;
 
-/// One member of a store cluster as a program.
+/// The entry point of `kvorum node`, `kvorum grpc-proxy` and `kvorum gateway`.
 public final class Main {
 
   private Main() {}

@@ -9,7 +9,7 @@ import io.kvorum.node.server.bootstrap.Bootstrap;
 import io.kvorum.node.server.config.MemberConfig;
 import java.net.URI;
 
-/// What the member needs of the process's configuration.
+/// Derives a [MemberConfig] from the flags and the bootstrap decision.
 final class MemberConfigs {
 
   private MemberConfigs() {}

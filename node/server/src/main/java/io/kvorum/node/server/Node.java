@@ -41,7 +41,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
-/// One run of a member, from its configuration to its exit code.
+/// One run of `kvorum node`: opens the data directory, starts a member or a v2 proxy, waits until
+/// it stops, and chooses the exit code.
 final class Node {
 
   private static final Logger log = LoggerFactory.getLogger("node");

@@ -18,7 +18,7 @@ import java.net.SocketException;
 import java.util.List;
 import java.util.Map;
 
-/// The process around a run: command line, signals, and the exit code.
+/// Reads the command line, sets up logging and signal handlers, and runs a [Node].
 final class NodeLauncher {
 
   /// Port 9 of a documentation address: connecting a datagram socket sends nothing, it only asks

@@ -8,8 +8,8 @@ import io.kvorum.node.server.front.ClientFront;
 import io.kvorum.node.server.status.LocalStatus;
 import java.util.List;
 
-/// Records that the member has joined before its first client is let in: from then on a missing log
-/// is damage. When the client is, the init daemon hears of it.
+/// Records in the data directory that the member has joined, then opens the client ports and
+/// notifies systemd. From then on a missing log counts as damage.
 final class RecordingFront implements ClientFront {
 
   private final ClientFront front;

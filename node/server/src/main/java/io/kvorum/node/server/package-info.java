@@ -1,4 +1,4 @@
-/// The member as a process: the world put back around the core.
+/// The `kvorum node` program: reads the flags, opens the data directory and starts a member.
 @NullMarked
 package io.kvorum.node.server;
 

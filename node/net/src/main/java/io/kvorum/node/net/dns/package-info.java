@@ -1,5 +1,4 @@
-/// Names and where they lead: the service records (SRV) of DNS, which the JDK's address look-up
-/// does not know, and hosts whose names the JDK and gRPC refuse.
+/// DNS: SRV records, and host names that the JDK and gRPC would reject.
 @NullMarked
 package io.kvorum.node.net.dns;
 

@@ -1,4 +1,4 @@
-/// Certificates and keys as they are written, and whose certificates count.
+/// Certificates and keys: reading PEM files, issuing certificates, and verifying chains as Go does.
 @NullMarked
 package io.kvorum.node.net.tls;
 

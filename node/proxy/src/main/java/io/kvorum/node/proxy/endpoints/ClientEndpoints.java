@@ -19,9 +19,10 @@ import javax.net.ssl.SSLSocket;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Where members serve clients: as listed, or as the SRV records of a domain say. Those that DNS
-/// lists have to prove by TLS that they belong to the domain, unless nobody asks for it: whoever
-/// can forge an answer of DNS could send clients anywhere.
+/// Finds the members' client endpoints, in a list or in a domain's SRV records.
+///
+/// Endpoints from DNS must prove by TLS that they belong to the domain, unless that check is turned
+/// off. Otherwise a forged DNS response could send clients anywhere.
 public final class ClientEndpoints {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClientEndpoints.class);

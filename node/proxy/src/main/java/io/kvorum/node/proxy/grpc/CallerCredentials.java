@@ -3,8 +3,8 @@ package io.kvorum.node.proxy.grpc;
 import io.grpc.Metadata;
 import org.jspecify.annotations.Nullable;
 
-/// Who calls, as far as a member treats callers differently. Only calls of one identity share
-/// anything.
+/// The request headers that make a member treat callers differently. The proxy shares work only
+/// between calls with equal credentials.
 ///
 /// @param token of a user who has signed in; null: nobody has
 /// @param authorization the same in another header, as JSON clients send it

@@ -6,10 +6,10 @@ import io.kvorum.node.proxy.grpc.MemberWatchStream.MemberWatch;
 
 /// One watch of a client.
 ///
-/// It begins on a watch of its own on a member, which admits or refuses it, says at which revision
-/// it stands, and brings what is behind. When it stands no further back than the [SharedWatch] of
-/// its kind, it goes on there, and its own watch ends. When its client does not take an event, it
-/// waits, and later begins again behind what the client has.
+/// It starts as a watch of its own on a member. The member authorizes it, reports the current
+/// revision and sends past events. Once it has caught up with the matching [SharedWatch], it joins
+/// that one and cancels its own. If the client stops reading, the watch pauses and later resumes
+/// after the last event sent.
 final class ClientWatch {
 
   private final ClientWatchStream stream;
@@ -60,7 +60,7 @@ final class ClientWatch {
     /// A watch of its own.
     record Own(MemberWatch watch) implements Place {}
 
-    record Shared(SharedWatch feed) implements Place {}
+    record Shared(SharedWatch sharedWatch) implements Place {}
 
     /// Nowhere, until the client takes more.
     record Waiting() implements Place {}
@@ -173,12 +173,12 @@ final class ClientWatch {
     through = Math.max(through, revision);
   }
 
-  /// The lowest revision from which a feed of its kind may start.
+  /// The lowest revision from which a shared watch of its kind may start.
   long shareableFrom() {
     return Math.min(through, newest) + 1;
   }
 
-  /// Whether what lies between it and the newest revision is little enough for a feed, which reads
+  /// Whether what lies between it and the newest revision is little enough for a shared watch, which reads
   /// as fast as it can.
   boolean isNearlyCurrent(long gap) {
     return newest - through <= gap;

@@ -20,11 +20,11 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// One stream on which a client watches; everything happens on the hub's thread.
+/// One client's watch stream. It is used on the hub thread only.
 ///
-/// Its watches begin on a stream of its own to a member, its *lane*, which is read only as fast as
-/// the client takes. What is meant for all watches of the same kind comes by their feed. So memory
-/// for a slow client is bounded: by what gRPC holds for it, and one message.
+/// New watches start on the client's *own stream* to a member, which is read only as fast as the
+/// client reads. Watches that have caught up get their events from a [SharedWatch]. A slow client
+/// therefore costs only gRPC's buffer and one message.
 final class ClientWatchStream implements MemberWatchStream.Owner {
 
   /// Requests that may wait for the member to answer what came before them.
@@ -39,7 +39,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private final CallerCredentials identity;
   private final TreeMap<Long, ClientWatch> watches = new TreeMap<>();
 
-  /// Those that lag in their feeds, and those that the feeds have let go.
+  /// Those that lag in their shared watches, and those that the shared watches have let go.
   private final Set<ClientWatch> lagging = new LinkedHashSet<>();
 
   private final Set<ClientWatch> waiting = new LinkedHashSet<>();
@@ -48,8 +48,8 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private final ArrayDeque<Asked> asked = new ArrayDeque<>();
 
   private final ReconnectPolicy losses = new ReconnectPolicy();
-  private @Nullable MemberWatchStream lane;
-  private boolean laneIsRead;
+  private @Nullable MemberWatchStream ownStream;
+  private boolean ownStreamIsRead;
   private boolean pausing;
   private boolean headersSent;
   private boolean requestHeldBack;
@@ -76,13 +76,13 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
 
   // ---- From the client
 
-  void request(RawMessage frame) {
+  void request(RawMessage raw) {
     if (ended) {
       return;
     }
     WatchRequest request;
     try {
-      request = WatchRequest.parseFrom(frame.bytes());
+      request = WatchRequest.parseFrom(raw.bytes());
     } catch (InvalidProtocolBufferException e) {
       end(
           Status.INTERNAL.withDescription(
@@ -150,7 +150,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
       progress.disturb();
       sendControl(
           WatchResponse.newBuilder().setHeader(newestHeader()).setWatchId(id).setCanceled(true));
-      maybeCloseLane();
+      maybeCloseOwnStream();
     }
   }
 
@@ -160,7 +160,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
       return;
     }
     for (ClientWatch watch : List.copyOf(lagging)) {
-      if (watch.place() instanceof Place.Shared(SharedWatch feed) && feed.catchUp(watch)) {
+      if (watch.place() instanceof Place.Shared(SharedWatch sharedWatch) && sharedWatch.catchUp(watch)) {
         break;
       }
       lagging.remove(watch);
@@ -175,7 +175,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
         open(watch);
       }
     }
-    maybeReadLane();
+    maybeReadOwnStream();
     maybeReadRequest();
     progress.goOn();
   }
@@ -184,9 +184,9 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   void left() {
     if (!ended) {
       ended = true;
-      SharedWatchStream trunk = shared.openTrunk(identity);
-      if (trunk != null) {
-        trunk.forget(this);
+      SharedWatchStream sharedStream = shared.findSharedStream(identity);
+      if (sharedStream != null) {
+        sharedStream.forget(this);
       }
       for (ClientWatch watch : all()) {
         detach(watch);
@@ -194,9 +194,9 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
       watches.clear();
       asked.clear();
       waiting.clear();
-      if (lane != null) {
-        lane.close();
-        lane = null;
+      if (ownStream != null) {
+        ownStream.close();
+        ownStream = null;
       }
     }
   }
@@ -225,14 +225,14 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     watch.setPlace(new Place.Ended());
     lagging.remove(watch);
     waiting.remove(watch);
-    SharedWatch feed = shared.feedOf(watch);
-    if (feed != null) {
-      feed.leave(watch);
+    SharedWatch sharedWatch = shared.sharedWatchOf(watch);
+    if (sharedWatch != null) {
+      sharedWatch.leave(watch);
     }
     switch (place) {
       case Place.Own(MemberWatch own) -> {
-        if (lane != null) {
-          lane.cancel(own);
+        if (ownStream != null) {
+          ownStream.cancel(own);
         }
       }
       case Place.Shared _ -> shared.means().metrics().sharedWatchers.decrement();
@@ -243,64 +243,64 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     }
   }
 
-  // ---- The lane
+  // ---- The own stream
 
   private void open(ClientWatch watch) {
-    watch.setPlace(new Place.Own(openLane().watch(watch.continued(), new OnLane(watch))));
+    watch.setPlace(new Place.Own(openOwnStream().watch(watch.continued(), new OnOwnStream(watch))));
   }
 
-  private MemberWatchStream openLane() {
-    MemberWatchStream open = lane;
+  private MemberWatchStream openOwnStream() {
+    MemberWatchStream open = ownStream;
     if (open == null) {
       open = new MemberWatchStream(shared.means(), identity, this);
-      lane = open;
-      laneIsRead = true;
+      ownStream = open;
+      ownStreamIsRead = true;
     }
     return open;
   }
 
-  private void maybeReadLane() {
-    if (lane != null && !laneIsRead && client.isReady()) {
-      laneIsRead = true;
-      lane.readMore();
+  private void maybeReadOwnStream() {
+    if (ownStream != null && !ownStreamIsRead && client.isReady()) {
+      ownStreamIsRead = true;
+      ownStream.readMore();
     }
   }
 
-  private void maybeCloseLane() {
-    if (lane != null && lane.isIdle() && !progress.needsLane()) {
-      lane.close();
-      lane = null;
+  private void maybeCloseOwnStream() {
+    if (ownStream != null && ownStream.isIdle() && !progress.needsOwnStream()) {
+      ownStream.close();
+      ownStream = null;
     }
   }
 
   @Override
   public void answered() {
     losses.heard(System.nanoTime());
-    laneIsRead = false;
+    ownStreamIsRead = false;
     progress.maybeGoOn();
-    maybeCloseLane();
-    maybeReadLane();
+    maybeCloseOwnStream();
+    maybeReadOwnStream();
   }
 
   @Override
   public void progress(WatchResponse answer) {
-    progress.laneReached(answer.getHeader());
+    progress.ownReached(answer.getHeader());
   }
 
   @Override
   public void lost(Status status, Metadata trailers) {
-    lane = null;
-    List<ClientWatch> onLane =
+    ownStream = null;
+    List<ClientWatch> onOwnStream =
         all().stream().filter(watch -> watch.place() instanceof Place.Own).toList();
     long pause =
-        onLane.stream().anyMatch(ClientWatch::isAmidFragments)
+        onOwnStream.stream().anyMatch(ClientWatch::isAmidFragments)
             ? ReconnectPolicy.GIVE_UP
             : losses.pauseMillis(status, System.nanoTime());
     if (pause == ReconnectPolicy.GIVE_UP) {
       end(ReconnectPolicy.told(status), trailers);
       return;
     }
-    onLane.forEach(watch -> watch.setPlace(new Place.Opening()));
+    onOwnStream.forEach(watch -> watch.setPlace(new Place.Opening()));
     pausing = true;
     progress.disturb();
     shared.means().later(this::goOn, pause, TimeUnit.MILLISECONDS);
@@ -319,11 +319,11 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     progress.goOn();
   }
 
-  /// What a member says about one watch on the lane.
-  private final class OnLane implements Heard {
+  /// What a member says about one watch on the own stream.
+  private final class OnOwnStream implements Heard {
     private final ClientWatch watch;
 
-    OnLane(ClientWatch watch) {
+    OnOwnStream(ClientWatch watch) {
       this.watch = watch;
     }
 
@@ -386,9 +386,9 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
       } else {
         watch.sent(message.getEvents(count - 1).getKv().getModRevision(), message.getFragment());
       }
-      SharedWatch feed = shared.feedOf(watch);
-      if (feed != null) {
-        feed.advanced(watch);
+      SharedWatch sharedWatch = shared.sharedWatchOf(watch);
+      if (sharedWatch != null) {
+        sharedWatch.advanced(watch);
       } else if (!watch.isAmidFragments()) {
         shared.share(watch);
       }
@@ -407,17 +407,17 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     return nextId++;
   }
 
-  // ---- The feeds
+  // ---- The shared watches
 
-  /// From now on a watch gets its events from a feed.
-  void shares(ClientWatch watch, SharedWatch feed) {
-    if (watch.place() instanceof Place.Own(MemberWatch own) && lane != null) {
-      lane.cancel(own);
+  /// From now on a watch gets its events from a shared watch.
+  void shares(ClientWatch watch, SharedWatch sharedWatch) {
+    if (watch.place() instanceof Place.Own(MemberWatch own) && ownStream != null) {
+      ownStream.cancel(own);
     }
-    watch.setPlace(new Place.Shared(feed));
+    watch.setPlace(new Place.Shared(sharedWatch));
     shared.means().metrics().sharedWatchers.increment();
     progress.disturb();
-    maybeCloseLane();
+    maybeCloseOwnStream();
   }
 
   /// Whether the client takes events now.
@@ -425,19 +425,19 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     return client.isReady();
   }
 
-  /// Sends events of a feed.
+  /// Sends events of a shared watch.
   void tell(ClientWatch watch, WatchReply reply, long newest, boolean more) {
     send(watch.addressed(reply));
     watch.sent(newest, more);
   }
 
-  /// Its feed keeps for a watch what the client does not take now.
+  /// Its shared watch keeps for a watch what the client does not take now.
   void lags(ClientWatch watch) {
     lagging.add(watch);
     progress.disturb();
   }
 
-  /// A feed lets a watch go whose client has not taken what it told: it waits for its client.
+  /// A shared watch lets a watch go whose client has not taken what it told: it waits for its client.
   void leaves(ClientWatch watch) {
     if (watch.isAmidFragments()) {
       // A member may part the revision differently when it is asked again.
@@ -446,21 +446,21 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
           new Metadata());
       return;
     }
-    SharedWatch feed = shared.feedOf(watch);
+    SharedWatch sharedWatch = shared.sharedWatchOf(watch);
     lagging.remove(watch);
     watch.setPlace(new Place.Waiting());
     shared.means().metrics().sharedWatchers.decrement();
     waiting.add(watch);
     progress.disturb();
-    if (feed != null) {
-      feed.leave(watch);
+    if (sharedWatch != null) {
+      sharedWatch.leave(watch);
     }
     if (client.isReady()) {
       shared.means().hub().execute(this::ready);
     }
   }
 
-  /// A feed has told everything up to a revision.
+  /// A shared watch has told everything up to a revision.
   void progressed(ClientWatch watch, WatchReply reply, long revision) {
     if (revision >= watch.through()) {
       watch.reached(revision);
@@ -477,15 +477,15 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     detach(watch);
     progress.disturb();
     send(watch.addressed(reply));
-    maybeCloseLane();
+    maybeCloseOwnStream();
   }
 
-  /// All feeds of this identity have told everything up to a revision.
-  void feedsReached(ResponseHeader reached) {
-    progress.feedsReached(reached);
+  /// All shared watches of this identity have told everything up to a revision.
+  void sharedReached(ResponseHeader reached) {
+    progress.sharedReached(reached);
   }
 
-  /// What was asked of the feeds will not be answered.
+  /// What was asked of the shared watches will not be answered.
   void askAgain() {
     progress.disturb();
     progress.goOn();
@@ -500,9 +500,9 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   }
 
   private ResponseHeader newestHeader() {
-    SharedWatchStream trunk = shared.openTrunk(identity);
-    if (trunk != null) {
-      hear(trunk.header());
+    SharedWatchStream sharedStream = shared.findSharedStream(identity);
+    if (sharedStream != null) {
+      hear(sharedStream.header());
     }
     return header;
   }
@@ -511,7 +511,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     send(RawMessage.of(answer.build().toByteArray()));
   }
 
-  private void send(RawMessage frame) {
+  private void send(RawMessage raw) {
     if (ended) {
       return;
     }
@@ -519,7 +519,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
       headersSent = true;
       client.sendHeaders(new Metadata());
     }
-    client.sendMessage(frame);
+    client.sendMessage(raw);
   }
 
   // ---- For progress requests
@@ -530,7 +530,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
         && !pausing
         && waiting.isEmpty()
         && asked.isEmpty()
-        && (lane == null || !lane.isCreating())
+        && (ownStream == null || !ownStream.isCreating())
         && !isLagging();
   }
 
@@ -538,29 +538,29 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     return !lagging.isEmpty();
   }
 
-  boolean usesFeeds() {
-    return shared.openTrunk(identity) != null
+  boolean usesShared() {
+    return shared.findSharedStream(identity) != null
         && watches.values().stream().anyMatch(watch -> watch.place() instanceof Place.Shared);
   }
 
-  boolean usesLane() {
+  boolean usesOwnStream() {
     return watches.values().stream().anyMatch(watch -> watch.place() instanceof Place.Own);
   }
 
-  void askFeeds() {
-    SharedWatchStream trunk = shared.openTrunk(identity);
-    if (trunk != null) {
-      trunk.askProgress(this);
+  void askShared() {
+    SharedWatchStream sharedStream = shared.findSharedStream(identity);
+    if (sharedStream != null) {
+      sharedStream.askProgress(this);
     }
   }
 
-  void askLane() {
-    openLane().askProgress();
+  void askOwnStream() {
+    openOwnStream().askProgress();
   }
 
-  void askLaneAgain() {
-    if (lane != null) {
-      lane.askProgress();
+  void askOwnStreamAgain() {
+    if (ownStream != null) {
+      ownStream.askProgress();
     }
   }
 

@@ -13,9 +13,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Passes the calls of one method on to a member, whatever their type: requests one way, headers,
-/// answers and the outcome the other. Each side is read as fast as the other takes, so a call holds
-/// one message at a time. The client's deadline and its leaving reach the member by gRPC's context.
+/// Forwards the calls of one method to a member, unary or streaming.
+///
+/// Each side is read only as fast as the other side accepts, so a call holds one message at a time.
+/// The client's deadline and cancellation reach the member through the gRPC context.
 final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessage> {
 
   private final Channel members;

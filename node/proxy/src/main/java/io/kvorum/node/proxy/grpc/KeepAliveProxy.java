@@ -9,8 +9,8 @@ import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Renews leases for clients: those of one identity that renew the same lease share one renewal,
-/// see [KeepAliveQueue]. Everything happens on the hub's thread.
+/// Serves `LeaseKeepAlive`. Clients with the same credentials that renew the same lease share one
+/// renewal; see [KeepAliveQueue]. It runs on the hub thread.
 final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> {
 
   /// Renewals that a client may have open at a time; it is not read beyond.
@@ -76,13 +76,13 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
       this.identity = identity;
     }
 
-    void renew(RawMessage frame) {
+    void renew(RawMessage raw) {
       if (ended) {
         return;
       }
       LeaseKeepAliveRequest request;
       try {
-        request = LeaseKeepAliveRequest.parseFrom(frame.bytes());
+        request = LeaseKeepAliveRequest.parseFrom(raw.bytes());
       } catch (InvalidProtocolBufferException e) {
         end(
             Status.INTERNAL.withDescription(

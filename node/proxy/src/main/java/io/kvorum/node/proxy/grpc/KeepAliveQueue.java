@@ -15,18 +15,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The renewals of one identity.
+/// The lease renewals of all clients with the same credentials.
 ///
-/// A renewal goes out at once, unless one of the same lease went out a moment ago; then it waits
-/// for the moment to be over, together with all that come meanwhile. So an answer always tells of a
-/// renewal that came behind the request.
+/// A renewal is sent at once, unless the same lease was renewed a moment ago. Then it waits for
+/// that interval to end, together with any others that arrive. A response therefore always reports
+/// a renewal that happened after the request.
 ///
-/// Each goes out on a stream that has no other one under way, up to a bound: through a follower it
-/// takes a way to the leader and back, and that of a lease that is just running out takes until it
-/// is gone. Those of other leases do not wait for it.
+/// Each renewal gets an idle stream, up to a limit. A slow renewal (through a follower, or of a
+/// lease that is just expiring) then does not delay other leases.
 ///
-/// A member that is lost costs nobody a stream: another one is asked. What has no answer in good
-/// time ends the streams of those who wait for it, so that they know, and ask again.
+/// If a member is lost, another one is asked and the clients' streams stay open. If no response
+/// comes in time, the waiting clients' streams fail, so that they retry.
 final class KeepAliveQueue implements KeepAliveStream.Owner {
 
   /// The moment: a fraction of the shortest time to live that a member grants.

@@ -9,8 +9,8 @@ import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
 
-/// One stream of renewals on a member, for one renewal at a time: a member answers those of a
-/// stream one after the other, so a second one would only wait for the first.
+/// A keep-alive stream to a member. It carries one renewal at a time, because a member serves a
+/// stream's requests in order.
 final class KeepAliveStream {
 
   private final ClientCall<RawMessage, RawMessage> call;
@@ -54,18 +54,18 @@ final class KeepAliveStream {
   /// What the member says, on the hub's thread.
   private final class Answers extends ClientCall.Listener<RawMessage> {
     @Override
-    public void onMessage(RawMessage frame) {
+    public void onMessage(RawMessage raw) {
       if (over) {
         return;
       }
       long lease;
       try {
-        lease = LeaseKeepAliveResponse.parseFrom(frame.bytes()).getID();
+        lease = LeaseKeepAliveResponse.parseFrom(raw.bytes()).getID();
       } catch (InvalidProtocolBufferException e) {
         call.cancel("its answer cannot be read", e);
         return;
       }
-      owner.answered(KeepAliveStream.this, lease, frame.bytes());
+      owner.answered(KeepAliveStream.this, lease, raw.bytes());
       call.request(1);
     }
 

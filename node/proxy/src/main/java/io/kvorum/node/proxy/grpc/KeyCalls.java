@@ -43,11 +43,10 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// What happens to calls about keys on their way: the namespace comes and goes, reads are kept, and
-/// writes end what was kept.
+/// Rewrites forwarded calls: applies the namespace, caches reads, and evicts cached reads on
+/// writes. [Methods] says which of these applies to a method.
 ///
-/// Nothing is kept of, or given to, callers who say who they are: what one may read is no other's
-/// affair.
+/// Calls with credentials bypass the cache, so that no user sees what another has read.
 final class KeyCalls {
 
   private final Namespace namespace;
@@ -185,8 +184,8 @@ final class KeyCalls {
 
   /// How messages of a kind are read, and changed within the namespace.
   private record Codec<M extends Message>(Parser<M> parser, UnaryOperator<M> change) {
-    M read(RawMessage frame) throws InvalidProtocolBufferException {
-      return parser.parseFrom(frame.bytes());
+    M read(RawMessage raw) throws InvalidProtocolBufferException {
+      return parser.parseFrom(raw.bytes());
     }
   }
 
@@ -204,23 +203,19 @@ final class KeyCalls {
     }
 
     @Override
-    public RawMessage request(RawMessage frame) throws InvalidProtocolBufferException {
-      Q read = requests.read(frame);
+    public RawMessage request(RawMessage raw) throws InvalidProtocolBufferException {
+      Q read = requests.read(raw);
       request = read;
-      return namespace.isEmpty()
-          ? frame
-          : RawMessage.of(requests.change().apply(read).toByteArray());
+      return namespace.isEmpty() ? raw : RawMessage.of(requests.change().apply(read).toByteArray());
     }
 
     @Override
-    public RawMessage response(RawMessage frame) throws InvalidProtocolBufferException {
-      S read = answers.read(frame);
+    public RawMessage response(RawMessage raw) throws InvalidProtocolBufferException {
+      S read = answers.read(raw);
       if (request != null) {
         answered.accept(request, read);
       }
-      return namespace.isEmpty()
-          ? frame
-          : RawMessage.of(answers.change().apply(read).toByteArray());
+      return namespace.isEmpty() ? raw : RawMessage.of(answers.change().apply(read).toByteArray());
     }
   }
 
@@ -237,14 +232,14 @@ final class KeyCalls {
     }
 
     @Override
-    public RawMessage request(RawMessage frame) throws InvalidProtocolBufferException {
-      RangeRequest request = RangeRequest.parseFrom(frame.bytes());
+    public RawMessage request(RawMessage raw) throws InvalidProtocolBufferException {
+      RangeRequest request = RangeRequest.parseFrom(raw.bytes());
       key = mayBeKept ? RangeCache.key(request) : null;
       if (key != null && request.getSerializable()) {
         known = cache.find(key);
         (known == null ? metrics.cacheMisses : metrics.cacheHits).increment();
       }
-      return namespace.isEmpty() ? frame : RawMessage.of(namespace.in(request).toByteArray());
+      return namespace.isEmpty() ? raw : RawMessage.of(namespace.in(request).toByteArray());
     }
 
     @Override
@@ -253,12 +248,11 @@ final class KeyCalls {
     }
 
     @Override
-    public RawMessage response(RawMessage frame) throws InvalidProtocolBufferException {
+    public RawMessage response(RawMessage raw) throws InvalidProtocolBufferException {
       RawMessage seen =
           namespace.isEmpty()
-              ? frame
-              : RawMessage.of(
-                  namespace.stripped(RangeResponse.parseFrom(frame.bytes())).toByteArray());
+              ? raw
+              : RawMessage.of(namespace.stripped(RangeResponse.parseFrom(raw.bytes())).toByteArray());
       if (key != null && RangeCache.mayBeKept(seen)) {
         cache.keep(key, seen, header(seen).getRevision(), asked);
       }
@@ -266,12 +260,12 @@ final class KeyCalls {
     }
 
     /// The header alone: there may be many keys behind it.
-    private static ResponseHeader header(RawMessage frame) throws InvalidProtocolBufferException {
+    private static ResponseHeader header(RawMessage raw) throws InvalidProtocolBufferException {
       try {
-        CodedInputStream in = CodedInputStream.newInstance(frame.bytes());
+        CodedInputStream in = CodedInputStream.newInstance(raw.bytes());
         return WireFormat.getTagFieldNumber(in.readTag()) == RangeResponse.HEADER_FIELD_NUMBER
             ? ResponseHeader.parseFrom(in.readByteArray())
-            : RangeResponse.parseFrom(frame.bytes()).getHeader();
+            : RangeResponse.parseFrom(raw.bytes()).getHeader();
       } catch (InvalidProtocolBufferException e) {
         throw e;
       } catch (IOException e) {
@@ -289,14 +283,14 @@ final class KeyCalls {
     }
 
     @Override
-    public RawMessage request(RawMessage frame) throws InvalidProtocolBufferException {
-      return rewriting.request(frame);
+    public RawMessage request(RawMessage raw) throws InvalidProtocolBufferException {
+      return rewriting.request(raw);
     }
 
     @Override
-    public RawMessage response(RawMessage frame) throws InvalidProtocolBufferException {
+    public RawMessage response(RawMessage raw) throws InvalidProtocolBufferException {
       cache.forget();
-      return rewriting.response(frame);
+      return rewriting.response(raw);
     }
   }
 }

@@ -25,8 +25,8 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Optional;
 
-/// Answers who the members are, to clients that are to come through proxies: the proxies that are
-/// registered, or this one alone.
+/// Answers `MemberList` with the registered proxies, or with this proxy alone, so that clients keep
+/// using proxies.
 final class MemberLists implements ServerCallHandler<RawMessage, RawMessage> {
 
   private final Channel members;

@@ -9,8 +9,8 @@ import java.net.URI;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Where the members are, for gRPC: a list that may change while the proxy runs, and whose names
-/// are looked up again when a connection is lost.
+/// A gRPC name resolver for the members. The list may change at run time. Host names are resolved
+/// again when a connection is lost.
 final class MemberResolver extends NameResolverProvider {
 
   static final String SCHEME = "kvorum-members";

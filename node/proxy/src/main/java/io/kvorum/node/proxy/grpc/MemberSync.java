@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Follows who the members are, by asking them now and then.
+/// Polls the member list and updates the proxy's endpoints.
 final class MemberSync implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberSync.class);

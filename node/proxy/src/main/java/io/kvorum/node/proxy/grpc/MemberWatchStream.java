@@ -19,10 +19,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/// One stream of watches on a member. Each answer is read when its owner asks for one more.
+/// A watch stream to a member. It reads a response only when its owner asks for one.
 ///
-/// A member answers the creations of a stream in their order, which is how an answer finds the
-/// watch that it is about.
+/// A member answers create requests in order. That order maps each response to its watch.
 final class MemberWatchStream {
 
   private final ClientCall<RawMessage, RawMessage> call;
@@ -237,12 +236,12 @@ final class MemberWatchStream {
   /// What the member says, on the hub's thread.
   private final class Answers extends ClientCall.Listener<RawMessage> {
     @Override
-    public void onMessage(RawMessage frame) {
+    public void onMessage(RawMessage raw) {
       if (closed) {
         return;
       }
       try {
-        answer(read(frame.bytes()));
+        answer(read(raw.bytes()));
       } catch (InvalidProtocolBufferException e) {
         call.cancel("its answer cannot be read", e);
         return;

@@ -3,7 +3,7 @@ package io.kvorum.node.proxy.grpc;
 import com.google.protobuf.InvalidProtocolBufferException;
 import org.jspecify.annotations.Nullable;
 
-/// What the proxy does to the messages of one call on their way.
+/// Rewrites the messages of one forwarded call.
 interface MessageRewriter {
 
   /// The messages go as they come.

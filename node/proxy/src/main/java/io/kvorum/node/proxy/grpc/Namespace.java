@@ -22,11 +22,11 @@ import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;
 
-/// What stands before every key on the members and is not seen by clients: it is put before the
-/// keys of requests and taken from those of answers.
+/// A key prefix that clients do not see. It is added to the keys in requests and stripped from the
+/// keys in responses.
 ///
-/// A range with an open end ends with the namespace. An empty key stays what it is where the
-/// members refuse it.
+/// An open-ended range ends where the namespace ends. An empty key stays empty wherever members
+/// reject it.
 record Namespace(ByteString prefix) {
 
   /// Keys are the same on both sides.

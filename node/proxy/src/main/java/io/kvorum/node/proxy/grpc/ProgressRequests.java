@@ -34,8 +34,8 @@ final class ProgressRequests {
     private int owed;
     private boolean asking;
     private boolean disturbed;
-    private boolean laneAwaited;
-    private boolean feedsAwaited;
+    private boolean ownAwaited;
+    private boolean sharedAwaited;
     private @Nullable ResponseHeader lowest;
 
     ProgressRequests(ClientWatchStream stream) {
@@ -53,19 +53,19 @@ final class ProgressRequests {
 
     /// What a member was asked may have been passed over: it says nothing while it is behind.
     private void repeat() {
-      if (laneAwaited) {
-        stream.askLaneAgain();
+      if (ownAwaited) {
+        stream.askOwnStreamAgain();
       }
-      if (feedsAwaited) {
-        stream.askFeeds();
+      if (sharedAwaited) {
+        stream.askShared();
       }
     }
 
-    boolean needsLane() {
-      return laneAwaited;
+    boolean needsOwnStream() {
+      return ownAwaited;
     }
 
-    /// A watch has moved: what is known of lane and feeds may not hold for it.
+    /// A watch has moved: what is known of own stream and shared watches may not hold for it.
     void disturb() {
       disturbed = true;
     }
@@ -77,38 +77,38 @@ final class ProgressRequests {
       }
     }
 
-    /// Asks, unless watches are on their way. What the lane says while a watch is being opened
+    /// Asks, unless watches are on their way. What the own stream says while a watch is being opened
     /// there may be from before it, and does not hold for it.
     void goOn() {
       asking = false;
-      laneAwaited = false;
-      feedsAwaited = false;
+      ownAwaited = false;
+      sharedAwaited = false;
       if (owed == 0 || !stream.isSettled()) {
         return;
       }
       asking = true;
       disturbed = false;
       lowest = null;
-      feedsAwaited = stream.usesFeeds();
-      laneAwaited = !feedsAwaited || stream.usesLane();
-      if (feedsAwaited) {
-        stream.askFeeds();
+      sharedAwaited = stream.usesShared();
+      ownAwaited = !sharedAwaited || stream.usesOwnStream();
+      if (sharedAwaited) {
+        stream.askShared();
       }
-      if (laneAwaited) {
-        stream.askLane();
+      if (ownAwaited) {
+        stream.askOwnStream();
       }
     }
 
-    void laneReached(ResponseHeader reached) {
-      if (laneAwaited) {
-        laneAwaited = false;
+    void ownReached(ResponseHeader reached) {
+      if (ownAwaited) {
+        ownAwaited = false;
         reached(reached);
       }
     }
 
-    void feedsReached(ResponseHeader reached) {
-      if (feedsAwaited) {
-        feedsAwaited = false;
+    void sharedReached(ResponseHeader reached) {
+      if (sharedAwaited) {
+        sharedAwaited = false;
         reached(reached);
       }
     }
@@ -117,7 +117,7 @@ final class ProgressRequests {
       if (lowest == null || reached.getRevision() < lowest.getRevision()) {
         lowest = reached;
       }
-      if (laneAwaited || feedsAwaited) {
+      if (ownAwaited || sharedAwaited) {
         return;
       }
       asking = false;

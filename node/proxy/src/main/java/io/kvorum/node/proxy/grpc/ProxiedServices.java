@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/// Every service of API v3, each method with who handles it.
+/// Binds every method of API v3 to its handler in the proxy.
 final class ProxiedServices {
 
   private static final List<ServiceDescriptor> ALL =

@@ -11,7 +11,7 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.DoubleSupplier;
 
-/// The metrics of a gRPC proxy: its calls, what it spared the members, and its process.
+/// The gRPC proxy's metrics: calls, cache hits, shared watches and renewals, and the process.
 public final class ProxyMetrics implements MetricsText {
 
   private final PrometheusRegistry registry = new PrometheusRegistry();

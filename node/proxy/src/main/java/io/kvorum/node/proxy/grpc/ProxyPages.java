@@ -28,8 +28,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// The pages of a proxy: `/health`, `/metrics` and `/version` of the members, `/proxy/health` and
-/// `/proxy/metrics` of its own.
+/// The proxy's HTTP pages. `/health`, `/metrics` and `/version` report on the members;
+/// `/proxy/health` and `/proxy/metrics` report on the proxy.
 final class ProxyPages implements HttpPages {
 
   /// How long members may take to prove that they serve.

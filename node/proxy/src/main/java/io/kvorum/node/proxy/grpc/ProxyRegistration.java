@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Keeps a proxy registered: by a key under a lease that lasts as long as the proxy does.
+/// Registers the proxy under a key, with a lease that it renews while it runs.
 final class ProxyRegistration implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ProxyRegistration.class);

@@ -15,12 +15,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Answers of serializable reads, for those who ask the same again.
+/// Caches the responses to serializable reads.
 ///
-/// No answer is older than a write of the same key that went through this proxy and has been
-/// answered: a write removes what it touches before its client hears of it, and an answer that was
-/// read before the newest such write is not kept. A write on another way is seen when the answer is
-/// too old, or a linearizable read brings a newer one.
+/// A cached response is never older than an acknowledged write of the same key through this proxy.
+/// A write evicts what it touches before its client gets the response, and a response read before
+/// the latest such write is not cached. Writes that bypass the proxy become visible when the entry
+/// expires, or when a linearizable read refreshes it.
 final class RangeCache {
 
   private static final int MAX_ANSWERS = 2_048;
@@ -45,7 +45,7 @@ final class RangeCache {
   private long generation;
 
   private record Answer(
-      ByteString request, KeyRange range, RawMessage frame, long revision, long readNanos) {}
+      ByteString request, KeyRange range, RawMessage raw, long revision, long readNanos) {}
 
   /// @param clock nanoseconds
   RangeCache(LongSupplier clock) {
@@ -67,8 +67,8 @@ final class RangeCache {
   }
 
   /// Whether an answer is not too long.
-  static boolean mayBeKept(RawMessage frame) {
-    return frame.length() <= MAX_ANSWER_BYTES;
+  static boolean mayBeKept(RawMessage raw) {
+    return raw.length() <= MAX_ANSWER_BYTES;
   }
 
   synchronized int size() {
@@ -85,16 +85,16 @@ final class RangeCache {
       remove(answer);
       return null;
     }
-    return answer.frame();
+    return answer.raw();
   }
 
   /// Keeps an answer.
   ///
   /// @param revision of the store when it was read
   /// @param asked when the member was asked
-  synchronized void keep(ByteString key, RawMessage frame, long revision, Asked asked) {
+  synchronized void keep(ByteString key, RawMessage raw, long revision, Asked asked) {
     Answer before = answers.get(key);
-    if (!mayBeKept(frame)
+    if (!mayBeKept(raw)
         || asked.generation() != generation
         || revision < newestWrite
         || (before != null && before.revision() > revision)) {
@@ -103,7 +103,7 @@ final class RangeCache {
     if (before != null) {
       remove(before);
     }
-    var answer = new Answer(key, range(key), frame, revision, asked.nanos());
+    var answer = new Answer(key, range(key), raw, revision, asked.nanos());
     answers.put(key, answer);
     ranges.add(answer.range(), answer);
     bytes += size(answer);
@@ -122,7 +122,7 @@ final class RangeCache {
   }
 
   private static long size(Answer answer) {
-    return answer.frame().length() + 2L * answer.request().size();
+    return answer.raw().length() + 2L * answer.request().size();
   }
 
   private void trim() {

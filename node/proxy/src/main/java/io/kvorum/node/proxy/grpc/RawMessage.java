@@ -10,7 +10,8 @@ import java.io.OutputStream;
 import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
 
-/// A message as it travels, unread. Many may get the same one, but for a piece in the middle.
+/// A serialized message that the proxy has not parsed. Many clients can share its bytes, each with
+/// a different piece inserted.
 ///
 /// @param cut where the piece begins
 /// @param piece what stands there instead of what the bytes have up to `rest`
@@ -32,8 +33,8 @@ record RawMessage(byte[] bytes, int cut, byte[] piece, int rest) {
 
   private static final class Marshaller implements MethodDescriptor.Marshaller<RawMessage> {
     @Override
-    public InputStream stream(RawMessage frame) {
-      return new Stream(frame);
+    public InputStream stream(RawMessage raw) {
+      return new Stream(raw);
     }
 
     @Override
@@ -48,19 +49,19 @@ record RawMessage(byte[] bytes, int cut, byte[] piece, int rest) {
 
   /// What gRPC takes a message from: in one go where it can.
   private static final class Stream extends InputStream implements KnownLength, Drainable {
-    private final RawMessage frame;
+    private final RawMessage raw;
     private final InputStream parts;
     private int left;
 
-    Stream(RawMessage frame) {
-      this.frame = frame;
-      this.left = frame.length();
+    Stream(RawMessage raw) {
+      this.raw = raw;
+      this.left = raw.length();
       this.parts =
           new SequenceInputStream(
               new SequenceInputStream(
-                  new ByteArrayInputStream(frame.bytes, 0, frame.cut),
-                  new ByteArrayInputStream(frame.piece)),
-              new ByteArrayInputStream(frame.bytes, frame.rest, frame.bytes.length - frame.rest));
+                  new ByteArrayInputStream(raw.bytes, 0, raw.cut),
+                  new ByteArrayInputStream(raw.piece)),
+              new ByteArrayInputStream(raw.bytes, raw.rest, raw.bytes.length - raw.rest));
     }
 
     @Override
@@ -84,11 +85,11 @@ record RawMessage(byte[] bytes, int cut, byte[] piece, int rest) {
 
     @Override
     public int drainTo(OutputStream target) throws IOException {
-      target.write(frame.bytes, 0, frame.cut);
-      target.write(frame.piece);
-      target.write(frame.bytes, frame.rest, frame.bytes.length - frame.rest);
+      target.write(raw.bytes, 0, raw.cut);
+      target.write(raw.piece);
+      target.write(raw.bytes, raw.rest, raw.bytes.length - raw.rest);
       left = 0;
-      return frame.length();
+      return raw.length();
     }
   }
 }

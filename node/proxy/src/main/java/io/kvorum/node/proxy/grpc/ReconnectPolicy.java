@@ -3,12 +3,11 @@ package io.kvorum.node.proxy.grpc;
 import io.grpc.Status;
 import java.util.concurrent.TimeUnit;
 
-/// Decides what becomes of watches whose member is lost: they go on at another one, as long as one
+/// Decides whether and when a stream reconnects after its member is lost. It gives up if no member
 /// is found soon.
 ///
-/// A stream counts as found once it has stayed for a while. One that answers and is lost at once is
-/// no better than none: without that, a member that admits watches and fails then would be asked
-/// fifty times a second, for ever.
+/// A new stream counts as healthy only after it has lasted for a while. Otherwise a member that
+/// accepts watches and then fails would be retried fifty times a second without end.
 final class ReconnectPolicy {
 
   /// An election takes less; who has waited so long is told, and may know better where to ask.

@@ -14,21 +14,20 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// One watch on a member whose events go to every watch of its kind.
+/// One watch on a member whose events go to all client watches of the same [ClientWatch.Kind].
 ///
-/// It has told every event from its start up to the last one. A watch may join that stands at or
-/// behind that one: all events that it lacks are still to come. Those that come and it has had
-/// already are left out for it.
+/// A client watch may join once it has seen every event that this watch has delivered. Later events
+/// that it already has are skipped for it.
 ///
-/// A watch whose client does not take an event *lags*. What lagging watches lack is kept for a
-/// while, since most have only to wait for the network; when it gets too much they are let go, and
-/// each begins again on its own.
+/// A client watch *lags* while its client is not reading. The events it lacks are buffered, since
+/// most clients only wait for the network. When the buffer is full, lagging watches are detached
+/// and resume on their own streams.
 final class SharedWatch implements Heard {
 
-  /// What is kept for the lagging watches of one feed.
+  /// What is kept for the lagging watches of one shared watch.
   private static final long MAX_KEPT_BYTES = 2 << 20;
 
-  private final SharedWatchStream trunk;
+  private final SharedWatchStream sharedStream;
   private final ClientWatch.Kind kind;
   private final WatchCreateRequest request;
   private final Set<ClientWatch> members = new LinkedHashSet<>();
@@ -69,8 +68,8 @@ final class SharedWatch implements Heard {
     }
   }
 
-  SharedWatch(SharedWatchStream trunk, ClientWatch first) {
-    this.trunk = trunk;
+  SharedWatch(SharedWatchStream sharedStream, ClientWatch first) {
+    this.sharedStream = sharedStream;
     this.kind = first.kind();
     this.request = first.request().toBuilder().clearStartRevision().setProgressNotify(true).build();
     this.last = first.shareableFrom() - 1;
@@ -81,7 +80,7 @@ final class SharedWatch implements Heard {
     return kind;
   }
 
-  /// Begins, or goes on, to watch on the member that its trunk leads to.
+  /// Begins, or goes on, to watch on the member that its shared stream leads to.
   void openOn(MemberWatchStream stream) {
     open = false;
     skipWhatNobodyLacks();
@@ -135,37 +134,37 @@ final class SharedWatch implements Heard {
       order = null;
     }
     if (members.isEmpty() && candidates.isEmpty()) {
-      trunk.close(this, watch);
+      sharedStream.close(this, watch);
     }
   }
 
   @Override
   public void created(WatchReply reply) {
     open = true;
-    trunk.heard(reply.message().getHeader());
+    sharedStream.heard(reply.message().getHeader());
     takeReady();
   }
 
   /// Whoever wanted to share stays where it is.
   @Override
   public void refused(WatchReply reply) {
-    trunk.heard(reply.message().getHeader());
-    trunk.forget(this);
+    sharedStream.heard(reply.message().getHeader());
+    sharedStream.forget(this);
     for (ClientWatch candidate : List.copyOf(candidates)) {
       candidate.setAlone();
     }
     candidates.clear();
     // They were admitted once: what changed since is for their clients to find out.
-    trunk.endStreams(takeAll(), SharedWatches.LOST);
-    trunk.maybeClose();
+    sharedStream.endStreams(takeAll(), SharedWatches.LOST);
+    sharedStream.maybeClose();
   }
 
   /// Where the reason is that history is gone, it concerns those who need it. The others have come
   /// later, and go on by themselves.
   @Override
   public void ended(WatchReply reply) {
-    trunk.heard(reply.message().getHeader());
-    trunk.forget(this);
+    sharedStream.heard(reply.message().getHeader());
+    sharedStream.forget(this);
     candidates.clear();
     long compacted = reply.message().getCompactRevision();
     for (ClientWatch member : takeAll()) {
@@ -179,13 +178,13 @@ final class SharedWatch implements Heard {
         member.stream().ended(member, reply);
       }
     }
-    trunk.maybeClose();
+    sharedStream.maybeClose();
   }
 
   @Override
   public void told(WatchReply reply) {
     WatchResponse message = reply.message();
-    trunk.heard(message.getHeader());
+    sharedStream.heard(message.getHeader());
     int count = message.getEventsCount();
     if (count == 0 && !amidFragments) {
       progressed(reply);
@@ -204,7 +203,7 @@ final class SharedWatch implements Heard {
         member.stream().lags(member);
       }
     }
-    trunk.shared(count, all.length);
+    sharedStream.shared(count, all.length);
     maybeKeep(told);
     amidFragments = message.getFragment();
     partRevision = newest;
@@ -225,7 +224,7 @@ final class SharedWatch implements Heard {
   }
 
   private boolean isHere(ClientWatch watch) {
-    return watch.place() instanceof Place.Shared(SharedWatch feed) && feed.equals(this);
+    return watch.place() instanceof Place.Shared(SharedWatch sharedWatch) && sharedWatch.equals(this);
   }
 
   /// Tells a watch what it has not had yet; false when its client does not take it.
@@ -251,8 +250,8 @@ final class SharedWatch implements Heard {
     kept.add(told);
     int bytes = told.reply().bytes().length;
     keptBytes += bytes;
-    trunk.kept(bytes);
-    if (keptBytes > MAX_KEPT_BYTES || trunk.keepsTooMuch()) {
+    sharedStream.kept(bytes);
+    if (keptBytes > MAX_KEPT_BYTES || sharedStream.keepsTooMuch()) {
       letGo();
     }
   }
@@ -278,7 +277,7 @@ final class SharedWatch implements Heard {
 
   private void maybeForgetKept() {
     if (lagging.isEmpty()) {
-      trunk.kept(-keptBytes);
+      sharedStream.kept(-keptBytes);
       keptBytes = 0;
       kept.clear();
     }
@@ -325,7 +324,7 @@ final class SharedWatch implements Heard {
     if (amidFragments) {
       amidFragments = false;
       List<ClientWatch> broken = members.stream().filter(ClientWatch::isAmidFragments).toList();
-      trunk.endStreams(broken, SharedWatches.LOST);
+      sharedStream.endStreams(broken, SharedWatches.LOST);
     }
     return !members.isEmpty() || !candidates.isEmpty();
   }

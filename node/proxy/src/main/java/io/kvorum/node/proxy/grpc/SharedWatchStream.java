@@ -12,13 +12,13 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// The feeds of one identity, on one stream to a member, which is read as fast as it comes. When
-/// the member is lost, they go on at another one.
+/// The stream to a member that carries all shared watches with the same credentials. It is read
+/// without back pressure. If the member is lost, the watches resume on another one.
 final class SharedWatchStream implements MemberWatchStream.Owner {
 
   private final SharedWatches shared;
   private final CallerCredentials identity;
-  private final Set<SharedWatch> feeds = new LinkedHashSet<>();
+  private final Set<SharedWatch> sharedWatches = new LinkedHashSet<>();
   private final Set<ClientWatchStream> asking = new LinkedHashSet<>();
   private final ReconnectPolicy losses = new ReconnectPolicy();
   private @Nullable MemberWatchStream stream;
@@ -41,14 +41,14 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
     }
   }
 
-  /// Opens a feed for a watch and those of its kind that come later.
+  /// Opens a shared watch for a watch and those of its kind that come later.
   SharedWatch open(ClientWatch first) {
-    var feed = new SharedWatch(this, first);
-    feeds.add(feed);
+    var sharedWatch = new SharedWatch(this, first);
+    sharedWatches.add(sharedWatch);
     if (!pausing) {
-      feed.openOn(stream());
+      sharedWatch.openOn(stream());
     }
-    return feed;
+    return sharedWatch;
   }
 
   private MemberWatchStream stream() {
@@ -60,23 +60,23 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
     return open;
   }
 
-  /// Nobody wants a feed any more.
-  void close(SharedWatch feed, @Nullable MemberWatch watch) {
-    forget(feed);
+  /// Nobody wants a shared watch any more.
+  void close(SharedWatch sharedWatch, @Nullable MemberWatch watch) {
+    forget(sharedWatch);
     if (stream != null && watch != null) {
       stream.cancel(watch);
     }
     maybeClose();
   }
 
-  void forget(SharedWatch feed) {
-    feeds.remove(feed);
-    shared.forget(feed);
+  void forget(SharedWatch sharedWatch) {
+    sharedWatches.remove(sharedWatch);
+    shared.forget(sharedWatch);
   }
 
-  /// Ends when no feed is left.
+  /// Ends when no shared watch is left.
   void maybeClose() {
-    if (feeds.isEmpty()) {
+    if (sharedWatches.isEmpty()) {
       shared.forget(identity, this);
       if (stream != null) {
         stream.close();
@@ -92,7 +92,7 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
     shared.means().metrics().sharedEvents.add((long) events * Math.max(0, watches - 1));
   }
 
-  /// Counts what feeds keep for watches that lag.
+  /// Counts what shared watches keep for watches that lag.
   void kept(long bytes) {
     shared.kept(bytes);
   }
@@ -101,7 +101,7 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
     return shared.keepsTooMuch();
   }
 
-  /// Tells a client's stream once how far the feeds have come.
+  /// Tells a client's stream once how far the shared watches have come.
   void askProgress(ClientWatchStream client) {
     asking.add(client);
     if (stream != null) {
@@ -126,7 +126,7 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
     heard(answer.getHeader());
     List<ClientWatchStream> waiting = List.copyOf(asking);
     asking.clear();
-    waiting.forEach(client -> client.feedsReached(answer.getHeader()));
+    waiting.forEach(client -> client.sharedReached(answer.getHeader()));
   }
 
   @Override
@@ -137,9 +137,9 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
       giveUp(status);
       return;
     }
-    for (SharedWatch feed : List.copyOf(feeds)) {
-      if (!feed.lost()) {
-        forget(feed);
+    for (SharedWatch sharedWatch : List.copyOf(sharedWatches)) {
+      if (!sharedWatch.lost()) {
+        forget(sharedWatch);
       }
     }
     pausing = true;
@@ -148,12 +148,12 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
 
   private void goOn() {
     pausing = false;
-    if (feeds.isEmpty()) {
+    if (sharedWatches.isEmpty()) {
       maybeClose();
       return;
     }
     MemberWatchStream next = stream();
-    List.copyOf(feeds).forEach(feed -> feed.openOn(next));
+    List.copyOf(sharedWatches).forEach(sharedWatch -> sharedWatch.openOn(next));
     if (!asking.isEmpty()) {
       next.askProgress();
     }
@@ -161,10 +161,10 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
 
   private void giveUp(Status status) {
     var all = new ArrayList<ClientWatch>();
-    for (SharedWatch feed : List.copyOf(feeds)) {
-      forget(feed);
-      feed.dropCandidates();
-      all.addAll(feed.takeAll());
+    for (SharedWatch sharedWatch : List.copyOf(sharedWatches)) {
+      forget(sharedWatch);
+      sharedWatch.dropCandidates();
+      all.addAll(sharedWatch.takeAll());
     }
     endStreams(all, ReconnectPolicy.told(status));
     maybeClose();

@@ -5,25 +5,24 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// All feeds, by the kind of watches that share them. Everything about watches happens on one
-/// thread.
+/// All shared watches, by kind. All watch state in the proxy belongs to one thread, the hub thread.
 final class SharedWatches {
 
   /// What clients are told when watches cannot be carried on for them.
   static final Status LOST =
       Status.UNAVAILABLE.withDescription("the member that was watched on is lost");
 
-  /// A feed may begin so many revisions back. It reads what comes at once, so this bounds what it
+  /// A shared watch may begin so many revisions back. It reads what comes at once, so this bounds what it
   /// can bring that nobody has room for.
   private static final long MAX_GAP = 1_000;
 
-  /// What is kept for lagging watches, of all feeds together.
+  /// What is kept for lagging watches, of all shared watches together.
   private static final long MAX_KEPT_BYTES = 32 << 20;
 
   private final MemberWatchStream.Means means;
   private long keptBytes;
-  private final Map<CallerCredentials, SharedWatchStream> trunks = new HashMap<>();
-  private final Map<ClientWatch.Kind, SharedWatch> feeds = new HashMap<>();
+  private final Map<CallerCredentials, SharedWatchStream> sharedStreams = new HashMap<>();
+  private final Map<ClientWatch.Kind, SharedWatch> sharedWatches = new HashMap<>();
 
   SharedWatches(MemberWatchStream.Means means) {
     this.means = means;
@@ -33,34 +32,34 @@ final class SharedWatches {
     return means;
   }
 
-  /// Has a watch share the feed of its kind if it can, now or later. Without such a feed it opens
+  /// Has a watch share the shared watch of its kind if it can, now or later. Without such a shared watch it opens
   /// one, unless it is far behind.
   void share(ClientWatch watch) {
     if (watch.isAlone()) {
       return;
     }
-    SharedWatch feed = feeds.get(watch.kind());
-    if (feed == null) {
+    SharedWatch sharedWatch = sharedWatches.get(watch.kind());
+    if (sharedWatch == null) {
       if (!watch.isNearlyCurrent(MAX_GAP)) {
         return;
       }
-      feed = trunk(watch.kind().identity()).open(watch);
-      feeds.put(watch.kind(), feed);
+      sharedWatch = sharedStream(watch.kind().identity()).open(watch);
+      sharedWatches.put(watch.kind(), sharedWatch);
     }
-    feed.take(watch);
+    sharedWatch.take(watch);
   }
 
-  private SharedWatchStream trunk(CallerCredentials identity) {
-    return trunks.computeIfAbsent(identity, who -> new SharedWatchStream(this, who));
+  private SharedWatchStream sharedStream(CallerCredentials identity) {
+    return sharedStreams.computeIfAbsent(identity, who -> new SharedWatchStream(this, who));
   }
 
-  @Nullable SharedWatchStream openTrunk(CallerCredentials identity) {
-    return trunks.get(identity);
+  @Nullable SharedWatchStream findSharedStream(CallerCredentials identity) {
+    return sharedStreams.get(identity);
   }
 
-  /// The feed that a watch waits for, or shares.
-  @Nullable SharedWatch feedOf(ClientWatch watch) {
-    return feeds.get(watch.kind());
+  /// The shared watch that a watch waits for, or shares.
+  @Nullable SharedWatch sharedWatchOf(ClientWatch watch) {
+    return sharedWatches.get(watch.kind());
   }
 
   void kept(long bytes) {
@@ -71,11 +70,11 @@ final class SharedWatches {
     return keptBytes > MAX_KEPT_BYTES;
   }
 
-  void forget(SharedWatch feed) {
-    feeds.remove(feed.kind(), feed);
+  void forget(SharedWatch sharedWatch) {
+    sharedWatches.remove(sharedWatch.kind(), sharedWatch);
   }
 
-  void forget(CallerCredentials identity, SharedWatchStream trunk) {
-    trunks.remove(identity, trunk);
+  void forget(CallerCredentials identity, SharedWatchStream sharedStream) {
+    sharedStreams.remove(identity, sharedStream);
   }
 }

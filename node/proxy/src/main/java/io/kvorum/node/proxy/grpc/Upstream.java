@@ -21,8 +21,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// The way to the members: one connection to each, of which the calls take those that are up and
-/// say that they serve, in turn.
+/// The gRPC channel to the members: one connection each, used round robin among those that report
+/// healthy.
 final class Upstream implements AutoCloseable {
 
   /// A connection that takes longer is tried again.

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/// Pages of whichever member answers, as they are.
+/// Fetches an HTTP page from the first member that responds, and returns it unchanged.
 final class UpstreamPages {
 
   private static final Duration BOUND = Duration.ofSeconds(5);

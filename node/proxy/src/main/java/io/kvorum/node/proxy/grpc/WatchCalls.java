@@ -4,7 +4,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 
-/// Takes the calls of clients that watch to the hub's thread.
+/// Accepts `Watch` calls and hands their events to the hub thread.
 final class WatchCalls implements ServerCallHandler<RawMessage, RawMessage> {
 
   /// Below this many bytes in a connection's buffer the client takes more: enough for a burst of

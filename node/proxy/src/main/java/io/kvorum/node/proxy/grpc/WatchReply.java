@@ -7,8 +7,8 @@ import io.kvorum.node.proto.etcd.WatchResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/// An answer about a watch as it came, read and unread. To each watch that it is for it goes as it
-/// is, but for the id, which stands behind the header as in any other answer.
+/// A member's watch response, both parsed and as bytes. Each client gets the same bytes, with its
+/// own watch id inserted after the header.
 ///
 /// @param cut the end of the header
 /// @param rest the end of the id behind it

@@ -1,5 +1,5 @@
-/// A process that is no member and serves API v3 on behalf of members, as etcd's gRPC proxy does:
-/// watches of the same keys share one upstream, and so do renewals of a lease.
+/// The gRPC proxy, as etcd's: forwards API v3 to members, caches reads, and shares watches and
+/// lease renewals between clients.
 @NullMarked
 package io.kvorum.node.proxy.grpc;
 

@@ -7,8 +7,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/// Whose turn it is: of those that have not failed, the ones with the lowest priority, each as
-/// often as its weight says.
+/// Picks the endpoint for the next connection: among the healthy ones with the lowest priority
+/// value, in proportion to their weights.
 final class EndpointBalancer {
 
   private final List<Preferred> all;

@@ -9,7 +9,7 @@ import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.List;
 
-/// Where a gateway listens, and which addresses lead there.
+/// The address that a gateway listens on, and the addresses that reach it.
 ///
 /// @param addresses of this machine; a wildcard stands for all of them, of either family
 record ListenAddress(List<InetAddress> addresses, int port) {

@@ -37,8 +37,8 @@ import jdk.net.ExtendedSocketOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A running gateway: each connection of a client gets one to a member, and bytes go both ways as
-/// they come. A member that cannot be reached is left out, and tried again now and then.
+/// A running TCP gateway. It opens a connection to a member for each client connection and copies
+/// bytes both ways. An unreachable member is skipped and retried periodically.
 public final class TcpGateway implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(TcpGateway.class);

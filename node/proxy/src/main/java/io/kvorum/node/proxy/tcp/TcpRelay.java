@@ -9,11 +9,11 @@ import io.netty.util.ReferenceCountUtil;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/// One direction of a connection. What has come is written to the other side, and more is read when
-/// that side has room. An end of what comes is passed on as such: the other direction goes on.
+/// Copies one direction of a connection, with back pressure. It passes a half-close on and leaves
+/// the other direction open.
 ///
-/// It is there before the other side is: netty reads what stands before an end even of a connection
-/// that nobody reads from. That is kept.
+/// It exists before the other side is connected, and buffers what arrives until then: Netty reads
+/// pending data at end of input even when reading is off.
 final class TcpRelay extends ChannelInboundHandlerAdapter {
 
   private final ArrayDeque<Object> kept = new ArrayDeque<>();

@@ -1,5 +1,4 @@
-/// A process that passes TCP connections on to members and looks into none of them, as etcd's
-/// gateway does.
+/// The TCP gateway, as etcd's: forwards connections to members without reading them.
 @NullMarked
 package io.kvorum.node.proxy.tcp;
 

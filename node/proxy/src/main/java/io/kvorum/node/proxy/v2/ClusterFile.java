@@ -14,8 +14,8 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.stream.StreamSupport;
 
-/// Whom a proxy serves, kept where etcd keeps it: `<data-dir>/proxy/cluster`. Its peer URLs are
-/// where it asks again after a restart.
+/// The peer URLs of the cluster that a v2 proxy serves, kept for restarts in
+/// `<data-dir>/proxy/cluster` as etcd does.
 public final class ClusterFile {
 
   private static final String PEER_URLS = "PeerURLs";

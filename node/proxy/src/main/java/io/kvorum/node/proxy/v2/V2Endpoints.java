@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 
-/// Client URLs to forward to, without those that failed a moment ago.
+/// The client URLs to forward to, without those that failed recently.
 final class V2Endpoints {
 
   private final long failureWaitNanos;

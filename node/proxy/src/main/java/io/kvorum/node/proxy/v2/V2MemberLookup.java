@@ -15,8 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Asks members for the URLs of all of them, over the peer ports: Kvorum's by their own protocol,
-/// etcd's by HTTP.
+/// Asks the peer ports for the URLs of all members: Kvorum members by the peer protocol, etcd
+/// members by HTTP.
 public final class V2MemberLookup {
 
   private static final Duration BOUND = Duration.ofSeconds(2);

@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Forwards what comes over HTTP on the client ports to the members of a cluster, and follows who
-/// these are.
+/// Forwards HTTP requests from the client ports to the members of a cluster, and keeps its member
+/// list up to date.
 public final class V2Proxy implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(V2Proxy.class);

@@ -1,4 +1,4 @@
-/// A process that is no member and forwards HTTP to those who are, as etcd's proxy of API v2 does.
+/// The v2 proxy, as etcd's: forwards HTTP requests to members.
 @NullMarked
 package io.kvorum.node.proxy.v2;
 

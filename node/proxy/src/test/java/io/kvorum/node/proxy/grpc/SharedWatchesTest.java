@@ -41,10 +41,10 @@ final class SharedWatchesTest {
   private static WatchTalk opened(
       ScriptedUpstream member, ProxyFixture.Watching client, String key, long revision) {
     client.watch(watchOf(key));
-    WatchTalk lane = created(member, revision);
+    WatchTalk ownStream = created(member, revision);
     assertThat(client.next().getCreated()).isTrue();
     WatchTalk shared = createdFrom(member, revision + 1, revision);
-    lane.awaitLeft();
+    ownStream.awaitLeft();
     return shared;
   }
 
@@ -52,9 +52,9 @@ final class SharedWatchesTest {
   private static void joined(
       ScriptedUpstream member, ProxyFixture.Watching client, String key, long revision) {
     client.watch(watchOf(key));
-    WatchTalk lane = created(member, revision);
+    WatchTalk ownStream = created(member, revision);
     assertThat(client.next().getCreated()).isTrue();
-    lane.awaitLeft();
+    ownStream.awaitLeft();
   }
 
   // ---- History that is gone
@@ -76,9 +76,9 @@ final class SharedWatchesTest {
       assertThat(told.getCanceled()).isTrue();
       assertThat(told.getCompactRevision()).isEqualTo(50);
       second.awaitLeft();
-      WatchTalk lane = createdFrom(member, 101, 120);
+      WatchTalk ownStream = createdFrom(member, 101, 120);
       WatchTalk third = createdFrom(member, 101, 120);
-      lane.awaitLeft();
+      ownStream.awaitLeft();
       third.event(0, 110, 120);
       assertThat(fresh.next().getEvents(0).getKv().getModRevision()).isEqualTo(110);
       assertThat(fresh.hasEnded()).isFalse();
@@ -108,9 +108,9 @@ final class SharedWatchesTest {
         var proxy = new ProxyFixture(member)) {
       ProxyFixture.Watching client = proxy.new Watching();
       client.watch(watchOf("k").setStartRevision(1));
-      WatchTalk lane = created(member, 5_000);
-      lane.event(0, 4_500, 100_000);
-      lane.event(0, 99_500, 100_000);
+      WatchTalk ownStream = created(member, 5_000);
+      ownStream.event(0, 4_500, 100_000);
+      ownStream.event(0, 99_500, 100_000);
       assertThat(member.nextWatches().nextCreate().getStartRevision()).isEqualTo(99_501);
     }
   }
@@ -123,10 +123,10 @@ final class SharedWatchesTest {
         var proxy = new ProxyFixture(member)) {
       ProxyFixture.Watching client = proxy.new Watching();
       client.watch(watchOf("k").setFragment(true));
-      WatchTalk lane = created(member, 10);
+      WatchTalk ownStream = created(member, 10);
       assertThat(client.next().getCreated()).isTrue();
       WatchTalk first = created(member, 10);
-      lane.awaitLeft();
+      ownStream.awaitLeft();
 
       first.part(0, 11);
       first.nothing(0, 11);
@@ -171,9 +171,9 @@ final class SharedWatchesTest {
         var proxy = new ProxyFixture(member)) {
       ProxyFixture.Watching client = proxy.new Watching();
       client.askProgress();
-      WatchTalk lane = member.nextWatches();
-      lane.awaitProgressRequest();
-      lane.progress(7);
+      WatchTalk ownStream = member.nextWatches();
+      ownStream.awaitProgressRequest();
+      ownStream.progress(7);
       WatchResponse told = client.next();
       assertThat(told.getWatchId()).isEqualTo(-1);
       assertThat(told.getHeader().getRevision()).isEqualTo(7);
@@ -188,24 +188,24 @@ final class SharedWatchesTest {
         var proxy = new ProxyFixture(member)) {
       ProxyFixture.Watching client = proxy.new Watching();
       client.watch(watchOf("far behind").setStartRevision(1));
-      WatchTalk lane = created(member, 5_000);
+      WatchTalk ownStream = created(member, 5_000);
       client.watch(watchOf("k"));
-      lane.nextCreate();
-      lane.created(1, 5_000);
+      ownStream.nextCreate();
+      ownStream.created(1, 5_000);
       WatchTalk shared = created(member, 5_000);
-      assertThat(lane.next().hasCancelRequest()).isTrue();
+      assertThat(ownStream.next().hasCancelRequest()).isTrue();
       assertThat(client.next().getCreated()).isTrue();
       assertThat(client.next().getCreated()).isTrue();
       client.askProgress();
-      lane.awaitProgressRequest();
+      ownStream.awaitProgressRequest();
       shared.awaitProgressRequest();
 
       shared.compacted(0, 4_000);
-      assertThat(lane.nextCreate().getStartRevision()).isEqualTo(5_001);
-      lane.progress(6_000);
-      lane.created(2, 6_000);
+      assertThat(ownStream.nextCreate().getStartRevision()).isEqualTo(5_001);
+      ownStream.progress(6_000);
+      ownStream.created(2, 6_000);
       WatchTalk again = created(member, 6_000);
-      lane.alwaysAtRevision(7_000);
+      ownStream.alwaysAtRevision(7_000);
       again.alwaysAtRevision(7_000);
       WatchResponse told = client.next();
       assertThat(told.getWatchId()).isEqualTo(-1);

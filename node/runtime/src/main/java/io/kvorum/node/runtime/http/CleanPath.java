@@ -7,8 +7,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 
-/// Paths as people join them by hand, as in `//health`: who asks for one is sent to the right one,
-/// as by etcd.
+/// Redirects a path such as `//health` to its clean form, as etcd does.
 public final class CleanPath {
 
   private CleanPath() {}

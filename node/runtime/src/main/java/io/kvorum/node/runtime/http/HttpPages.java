@@ -3,8 +3,7 @@ package io.kvorum.node.runtime.http;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Answers HTTP requests. Called on an event loop: it never blocks, and what takes time completes
-/// later.
+/// Answers HTTP requests. It is called on an event loop and must not block.
 public interface HttpPages {
   /// Answers a request whose body nobody wants.
   CompletableFuture<HttpAnswer> answer(HttpCall call);

@@ -3,7 +3,7 @@ package io.kvorum.node.runtime.http;
 import com.google.protobuf.ByteString;
 import io.netty.util.concurrent.EventExecutor;
 
-/// The way back to the client of one request; used on its event loop alone.
+/// Sends the response to one request. It is used on the connection's event loop only.
 public interface HttpReply {
   EventExecutor loop();
 

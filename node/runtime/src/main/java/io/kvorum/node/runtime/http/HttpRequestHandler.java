@@ -1,8 +1,7 @@
 package io.kvorum.node.runtime.http;
 
-/// One request as it comes in, told to who answers it; on the connection's event loop.
-///
-/// The first piece comes when [HttpReply#readMore] asks for it, and each further one likewise.
+/// Receives the body of one request, on the connection's event loop. Each piece arrives only after
+/// [HttpReply#readMore] has asked for it.
 public interface HttpRequestHandler {
   /// A piece of the body.
   void piece(byte[] bytes);

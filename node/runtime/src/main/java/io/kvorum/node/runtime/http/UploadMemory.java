@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 
-/// The memory that long request bodies may take, of all connections together. Who finds no room
-/// waits in line, unread, until another has given its room back.
+/// The memory budget for large request bodies, shared by all connections. A request that does not
+/// fit waits unread until memory is released.
 public final class UploadMemory {
 
   private final long capacity;

@@ -1,4 +1,4 @@
-/// HTTP as pages and calls see it: requests, answers and bodies, whatever version carries them.
+/// HTTP requests and responses, independent of the protocol version.
 @NullMarked
 package io.kvorum.node.runtime.http;
 

@@ -1,4 +1,4 @@
-/// What the machine lets this process have, and how it is shared out.
+/// Limits on connections, open files and memory.
 @NullMarked
 package io.kvorum.node.runtime.limits;
 

@@ -1,4 +1,4 @@
-/// Log lines: their form, their level, and where they go.
+/// Log formats, levels and outputs.
 @NullMarked
 package io.kvorum.node.runtime.logging;
 

@@ -1,6 +1,6 @@
 package io.kvorum.node.runtime.port;
 
-/// How long clients may take.
+/// The timeouts for slow clients.
 ///
 /// @param decisionMillis for the TLS handshake and the first bytes: many round trips on the worst
 ///   link, and short enough that idle connections cannot pile up

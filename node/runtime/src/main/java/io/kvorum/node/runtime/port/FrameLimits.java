@@ -21,9 +21,10 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.util.AsciiString;
 import org.jspecify.annotations.Nullable;
 
-/// What an HTTP/2 connection may cost its event loop. It works in [TimeSlices]; one that changes
-/// its settings all the time is closed, since each change is a walk over all of its streams, and so
-/// is one that begins calls only to give them up.
+/// Limits the event loop time that an HTTP/2 connection can use.
+///
+/// The connection runs in [TimeSlices]. It is closed if it floods the server with settings changes,
+/// each of which visits all its streams, or with calls that it cancels at once.
 public final class FrameLimits extends Http2FrameListenerDecorator {
 
   private static final int WINDOW_SECONDS = 10;

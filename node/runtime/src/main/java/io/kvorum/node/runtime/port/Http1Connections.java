@@ -13,7 +13,7 @@ import io.netty.handler.flow.FlowControlHandler;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.util.concurrent.TimeUnit;
 
-/// The connections that speak HTTP/1.1, and what they may cost.
+/// Sets up HTTP/1.1 connections and their limits.
 final class Http1Connections {
 
   /// The longest request line: keys travel in bodies, not in URLs.

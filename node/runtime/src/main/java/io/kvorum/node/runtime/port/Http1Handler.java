@@ -27,9 +27,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Answers the requests of one HTTP/1.1 connection, one after the other. Each message is read only
-/// when it is asked for: one read is always under way, except while a body's reader holds it back
-/// or the next request waits for its turn.
+/// Serves the requests of one HTTP/1.1 connection in order. One read is always pending, except
+/// while a body's reader applies back pressure or a pipelined request waits.
 final class Http1Handler extends ChannelInboundHandlerAdapter {
 
   /// Tells a connection to end after the request it is answering.

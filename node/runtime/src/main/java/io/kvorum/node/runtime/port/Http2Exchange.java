@@ -25,8 +25,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// One request and its answer on a stream of an HTTP/2 connection. What a body's reader has not
-/// asked for stays unacknowledged, so the client's window bounds it.
+/// One request and its response on an HTTP/2 stream. Body bytes are acknowledged only when the
+/// handler asks for them, so the flow-control window bounds the buffer.
 final class Http2Exchange implements HttpReply {
 
   private static final AsciiString CONTENT_TYPE = AsciiString.of("content-type");

@@ -18,8 +18,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Serves HTTP pages on the HTTP/2 connections of gRPC: a stream whose content type is not gRPC's
-/// never reaches gRPC.
+/// Serves HTTP pages on gRPC's HTTP/2 connections. It takes every stream whose content type is not
+/// gRPC.
 final class Http2Pages extends Http2FrameListenerDecorator {
 
   private static final AsciiString CONTENT_TYPE = AsciiString.of("content-type");

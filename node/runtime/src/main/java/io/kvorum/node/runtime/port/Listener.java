@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 
-/// A socket to listen on, and what its clients may speak: with both, their first bytes tell.
+/// A socket to listen on, and whether it accepts plaintext, TLS or both.
 ///
 /// @param name how an error calls it
 public record Listener(String name, SocketAddress address, boolean plain, boolean secure) {

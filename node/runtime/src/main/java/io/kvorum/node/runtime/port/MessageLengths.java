@@ -20,10 +20,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Reads how long the messages of gRPC streams are going to be, and ends a stream with etcd's error
-/// at the head of one that is too long, or for which there is no memory now: nothing of it is kept.
-/// gRPC, which would refuse the former as well, does so in words of its own. What has arrived is
-/// charged to the connection.
+/// Reads the length prefix of each gRPC message and fails the stream early if the message is too
+/// large or no memory is free. The error is etcd's, not grpc-java's. Received bytes are charged to
+/// the connection.
 final class MessageLengths extends Http2FrameListenerDecorator {
 
   /// Whether it is compressed, and its length in four bytes.

@@ -3,7 +3,7 @@ package io.kvorum.node.runtime.port;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// The requests on HTTP/2 whose bodies are wanted and that are not answered to their end.
+/// The HTTP/2 requests whose bodies are being read and whose responses are not complete.
 final class OpenExchanges {
 
   private final Set<Http2Exchange> open = ConcurrentHashMap.newKeySet();

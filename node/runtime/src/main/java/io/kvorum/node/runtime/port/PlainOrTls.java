@@ -10,8 +10,8 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// The first handler of a connection to a gRPC port that speaks both plaintext and TLS. The first
-/// byte decides.
+/// The first handler on a gRPC port that accepts both plaintext and TLS. The first byte decides
+/// which it is.
 final class PlainOrTls extends ByteToMessageDecoder {
 
   /// A connection that says nothing for so long is closed.

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Listeners that serve gRPC and HTTP on one port each, within the same limits.
+/// Listeners that each serve gRPC and HTTP on one port, under shared limits.
 public final class Ports {
 
   /// Room for the fields around keys and values, as etcd adds it.

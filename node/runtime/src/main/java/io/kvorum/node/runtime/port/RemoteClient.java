@@ -6,7 +6,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 
-/// Who is at the other end of a connection, found out once.
+/// The address and certificate name of a connection's client, looked up once.
 final class RemoteClient {
 
   private static final AttributeKey<HttpCall.Client> CLIENT =

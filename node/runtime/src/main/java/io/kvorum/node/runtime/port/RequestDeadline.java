@@ -6,8 +6,8 @@ import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Closes a connection whose request does not arrive in time, however steadily its bytes trickle
-/// in, and one that has been idle between requests for long.
+/// Closes a connection whose request does not arrive in time, even if bytes keep trickling in, or
+/// that stays idle for too long.
 final class RequestDeadline extends ChannelInboundHandlerAdapter {
 
   private final ClientTimeouts patience;

@@ -3,8 +3,8 @@ package io.kvorum.node.runtime.port;
 import io.kvorum.node.core.Invariant;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// The memory that long requests may take, those of all connections together, from their head until
-/// they are answered.
+/// The memory budget for large requests, shared by all connections. A request is charged from its
+/// length prefix until its response.
 final class RequestMemory {
 
   /// Shorter ones are free: a connection costs about as much, and they share no counter.

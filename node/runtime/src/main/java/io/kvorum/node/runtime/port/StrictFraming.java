@@ -7,8 +7,8 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpHeadersFactory;
 import java.io.Serial;
 
-/// Headers of a request that say in one way only where its body ends, as Go's servers demand it. A
-/// proxy that read them in another way would take the end of one request for the next one.
+/// Rejects requests whose headers are ambiguous about where the body ends, as Go's servers do. This
+/// prevents request smuggling behind a proxy.
 final class StrictFraming extends DefaultHttpHeaders {
 
   static final HttpHeadersFactory FACTORY =

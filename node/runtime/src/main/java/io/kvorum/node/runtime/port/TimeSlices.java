@@ -7,9 +7,8 @@ import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/// Lets a connection use its event loop for about a millisecond at a time. What it has sent beyond
-/// that waits here until the loop has looked after all others, and nothing further of it is read:
-/// whatever a client sends, however dear it is, others wait for one turn of it.
+/// Gives a connection about a millisecond of its event loop at a time. Further input waits here,
+/// and reading pauses, until the other connections have had their turn.
 final class TimeSlices extends ChannelDuplexHandler {
 
   /// Long enough that waking up for the next turn costs nothing beside it.

@@ -26,9 +26,8 @@ import io.netty.handler.codec.http.websocketx.WebSocketServerHandshaker13;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.Arrays;
 
-/// A call of the JSON gateway by WebSocket, as etcd takes it: what the client sends is the body of
-/// a request, and each line of its answer is a message to it. So a client that watches can add
-/// watches later.
+/// A JSON gateway call over WebSocket, as in etcd. The client's messages form the request body, and
+/// each line of the response is one message. A client can thus add watches to an open stream.
 final class WebSocketExchange implements HttpReply {
 
   /// A frame is in memory whole before it is looked at.

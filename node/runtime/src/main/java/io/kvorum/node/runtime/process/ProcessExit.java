@@ -10,12 +10,12 @@ import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The end of this process, which depends on nobody.
+/// Exits the process without depending on any other thread.
 ///
-/// The JVM's own way out, `halt` included, runs the exit handlers of all native libraries.
-/// RocksDB's waits for its threads; one that is just about to call into the JVM waits for the JVM,
-/// and that for the handler: the process would stay for ever, with its ports and its data
-/// directory. So the kernel is asked directly. What must be on the disk is there before.
+/// The JVM's exit, `halt` included, runs the exit handlers of native libraries. RocksDB's handler
+/// waits for its threads, and one of them may be waiting to enter the JVM. That deadlock would keep
+/// the ports and the data directory locked. So this class calls `_exit` directly. Everything that
+/// must be durable is already on disk.
 public final class ProcessExit {
 
   private static final Logger LOG = LoggerFactory.getLogger("node");

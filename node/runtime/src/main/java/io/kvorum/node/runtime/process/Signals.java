@@ -4,11 +4,11 @@ import java.lang.reflect.Proxy;
 import java.util.function.IntConsumer;
 import org.slf4j.LoggerFactory;
 
-/// The signals that ask a process to end.
+/// Handles the signals that stop a process.
 ///
-/// A shutdown hook would not do: the JVM runs it with exit code 143, and a second signal is not
-/// heard any more. The JDK's interface for signals is in no supported module's API, so it is
-/// reached by name; where it is missing, the JVM's own behaviour stays.
+/// A shutdown hook is not enough: the JVM then exits with code 143 and ignores a second signal. The
+/// JDK's signal API is unsupported, so it is called by reflection. Without it the JVM's default
+/// behaviour applies.
 public final class Signals {
 
   private static final int SIGHUP = 1;

@@ -6,8 +6,7 @@ import java.nio.charset.StandardCharsets;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The process that started this one and waits until it serves: systemd, for a unit with
-/// `Type=notify`.
+/// Tells systemd that the process is ready, for units with `Type=notify`.
 public final class SystemdNotify {
 
   private static final Logger LOG = LoggerFactory.getLogger("node");

@@ -12,8 +12,8 @@ import io.grpc.Status;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/// Services whose methods never see a request that can't be read: its call ends with etcd's error.
-/// Left to gRPC it would be taken for a defect of ours, and each would cost the log a stack trace.
+/// Wraps services so that a malformed request fails with etcd's error. grpc-java would treat it as
+/// a server bug and log a stack trace each time.
 public final class RequestDecoding {
 
   private RequestDecoding() {}

@@ -1,4 +1,5 @@
-/// Keys, certificates and the rules about them, on the clients' plane and on the peers'.
+/// Builds the TLS contexts of ports and outgoing connections from the flags, and reloads them when
+/// their files change.
 @NullMarked
 package io.kvorum.node.runtime.tls;
 

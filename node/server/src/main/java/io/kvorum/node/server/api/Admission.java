@@ -12,7 +12,7 @@ import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.stage.PendingCall;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// What a command must pass before it is proposed: its size, and the space it takes.
+/// Checks a command against the request size limit and the storage quota, then proposes it.
 public final class Admission {
   private final Backend backend;
   private final RequestIds ids;

@@ -7,7 +7,7 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.MembershipRefusal;
 import io.kvorum.node.runtime.rpc.ApiError;
 
-/// How the failures of the core look to clients: the one place that knows.
+/// Maps the core's failures to the errors that clients see. No other class does.
 public final class ApiErrors {
   private ApiErrors() {}
 

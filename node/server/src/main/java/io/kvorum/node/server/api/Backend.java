@@ -12,7 +12,8 @@ import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.MemberCounters;
 import java.util.List;
 
-/// The member as its services use it; callable from any thread, and never blocking.
+/// The member as the gRPC services use it. Its methods can be called from any thread and never
+/// block.
 public interface Backend {
   long clusterId();
 

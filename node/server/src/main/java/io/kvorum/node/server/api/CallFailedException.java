@@ -2,7 +2,7 @@ package io.kvorum.node.server.api;
 
 import io.kvorum.node.runtime.rpc.ApiError;
 
-/// A call that ends with an error of the API, on its way through a future.
+/// Carries an [ApiError] through a future.
 public final class CallFailedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
   private final ApiError error;

@@ -9,7 +9,7 @@ import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Who makes a call, as token or certificate say at the moment of asking.
+/// The user behind a call, according to its token or certificate at the time of the check.
 public sealed interface ClientIdentity {
   /// A user, or nobody.
   record Known(Identity identity) implements ClientIdentity {

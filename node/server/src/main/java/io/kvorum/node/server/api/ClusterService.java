@@ -29,7 +29,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
-/// Membership, as clients call it.
+/// The Cluster service: adds, removes, updates, promotes and lists members.
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   /// Headers of membership answers carry no revision.
   private static final long NO_REVISION = 0;

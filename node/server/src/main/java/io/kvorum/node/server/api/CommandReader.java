@@ -18,7 +18,7 @@ import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Turns requests of the wire into commands and queries of the core.
+/// Converts protobuf requests to the core's commands and queries.
 final class CommandReader {
   private CommandReader() {}
 

@@ -10,8 +10,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// The announcement that a cluster is to go back by one minor version. It stands in the state until
-/// it is cancelled, is shown in every member's status, and stands in backups.
+/// A recorded request to downgrade the cluster by one minor version. It stays in the state until it
+/// is cancelled, and appears in each member's status and in backups.
 public final class DowngradeJob {
 
   private static final Bytes RECORD = Bytes.utf8("downgrade");

@@ -30,9 +30,9 @@ import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Keys and values.
+/// The KV service: range, put, delete, transactions and compaction.
 ///
-/// Handlers run on the event loop: they check the request, hand it on, and return.
+/// Handlers run on the event loop. They validate the request, submit it and return.
 public final class KvService extends KVGrpc.KVImplBase {
   private final Backend backend;
   private final Admission admission;

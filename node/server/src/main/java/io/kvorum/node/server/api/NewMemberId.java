@@ -8,9 +8,9 @@ import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.function.Predicate;
 
-/// The id of a member that is added to a running cluster: the head of a hash over its sorted peer
-/// URLs and the time, so that the same URLs get another id the next time. Should the next time be
-/// within the same second, the next free second counts: etcd refuses such a member as removed.
+/// Computes the id of a member added to a running cluster, from a hash of its sorted peer URLs and
+/// the time. The same URLs get a new id each time. Within the same second the next free second is
+/// used; etcd would reject that member as removed.
 final class NewMemberId {
   private NewMemberId() {}
 

@@ -11,9 +11,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/// The calls of clients that go on until somebody ends them. This member does so when it stops, and
-/// those that want to hear of it when it has had no leader for a while, so that the clients go to
-/// another member.
+/// The open long-lived client calls. The member ends all of them when it stops. It ends those that
+/// require a leader when it has had none for a while, so that their clients move to another member.
 public final class OpenStreams {
   private final Set<Stream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean stopped;

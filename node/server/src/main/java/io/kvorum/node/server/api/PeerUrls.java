@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Peer URLs as clients give them, and as members dial them.
+/// Parses and validates peer URLs.
 public final class PeerUrls {
   /// A host is a name, whose letters nobody checks but a name server, or an address.
   private static final Pattern FORM =

@@ -15,8 +15,8 @@ import io.grpc.ServerInterceptor;
 import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.Set;
 
-/// What every call passes before its handler: a learner serves little, a client may insist on a
-/// leader, and what it says of itself must be text.
+/// Rejects a call before its handler runs if a learner does not serve the method, if the client
+/// requires a leader and there is none, or if the client's API version is not UTF-8.
 public final class PreconditionInterceptor implements ServerInterceptor {
   /// Whether the client of a call wants no service without a leader.
   static final Context.Key<Boolean> LEADER_REQUIRED =

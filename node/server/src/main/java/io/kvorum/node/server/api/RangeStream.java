@@ -15,12 +15,11 @@ import io.kvorum.node.proto.etcd.RangeStreamResponse;
 import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// A range that is answered piece by piece, all at the revision of the first one.
+/// Streams a range in chunks, all at the revision of the first.
 ///
-/// The first piece is short, so that a client sees something soon; later ones grow towards a size
-/// that is worth a message. A piece is read when the connection has room for it, and nothing of the
-/// store is held meanwhile: a client that stops reading costs no more than the place where it is.
-/// If the revision is compacted before it goes on, the stream ends with that error.
+/// The first chunk is small, for low latency, and later ones grow. A chunk is read only when the
+/// connection has room, and no view of the store is held in between, so a stalled client costs only
+/// its position. If the revision is compacted meanwhile, the stream fails with that error.
 final class RangeStream extends UnaryCall<RangeStreamResponse> {
   private static final int FIRST_KEYS = 10;
 

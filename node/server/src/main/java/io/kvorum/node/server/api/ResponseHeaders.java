@@ -2,7 +2,7 @@ package io.kvorum.node.server.api;
 
 import io.kvorum.node.proto.etcd.ResponseHeader;
 
-/// The header of responses: who answers, in which term, at which revision.
+/// Builds response headers: cluster id, member id, term and revision.
 public final class ResponseHeaders {
   private ResponseHeaders() {}
 

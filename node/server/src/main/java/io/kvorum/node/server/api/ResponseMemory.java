@@ -5,12 +5,12 @@ import io.kvorum.node.core.kv.AnswerRoom;
 import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.function.Predicate;
 
-/// The memory that the answers of reads may take, of all calls together, from the first key that is
-/// read until the connection has taken the last byte. Without it one range over a large store, or
-/// many clients that ask and do not read, would end the member.
+/// The memory budget for read responses, shared by all calls. A response is charged from its first
+/// key until the connection has taken its last byte. Without it, one range over a large store or
+/// many clients that do not read could exhaust the heap.
 ///
-/// The first bytes of any answer are free: a connection costs about as much, and the many small
-/// answers have no counter to share.
+/// The first bytes of each response are free. A connection costs about as much, and small responses
+/// then do not contend for the counter.
 public final class ResponseMemory {
   private static final long FREE_BYTES = 64 << 10;
   private static final int FREE_REQUEST_BYTES = 4 << 10;

@@ -14,7 +14,7 @@ import io.kvorum.node.proto.etcd.ResponseOp;
 import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.proto.mvcc.KeyValue;
 
-/// Turns what the core answers into responses of the wire.
+/// Converts the core's results to protobuf responses.
 public final class ResponseWriter {
   private ResponseWriter() {}
 

@@ -9,7 +9,7 @@ import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.stage.PendingCall;
 import java.util.concurrent.atomic.LongAdder;
 
-/// A unary call on its way: what its answers have in common.
+/// A pending unary call. It turns failures into errors; subclasses build the response.
 public abstract class UnaryCall<T> extends PendingCall {
   protected final Backend backend;
   private final StreamObserver<T> client;

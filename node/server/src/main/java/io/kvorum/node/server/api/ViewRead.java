@@ -13,10 +13,10 @@ import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/// A read from a view, once the view is fresh enough. Its answer shares the memory of all answers.
+/// A read that runs once the view is fresh enough. Its response is charged to [ResponseMemory].
 ///
-/// It is made while its call comes in, on the event loop. A small one is answered right there; what
-/// may look at many rows goes to the slow readers.
+/// A small read is served on the call's event loop. One that may scan many rows goes to the slow
+/// readers.
 public abstract class ViewRead<T> extends UnaryCall<T> {
   /// A read that waits so long for its turn is a slow one, as etcd counts.
   private static final long SLOW_READ_NANOS = 500_000_000;

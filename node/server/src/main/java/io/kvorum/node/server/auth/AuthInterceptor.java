@@ -26,11 +26,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// What every call passes while auth is enabled: who makes it is told to its handler, and methods
-/// that are root's alone, or open only to those who are known, are decided here.
+/// Identifies the caller for the handler, and enforces who may call each method according to
+/// [Methods].
 ///
-/// A token that this member has not yet heard of, because it was given out by another, is waited
-/// for.
+/// If another member issued the token and this member has not applied it yet, the call waits.
 final class AuthInterceptor implements ServerInterceptor {
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);

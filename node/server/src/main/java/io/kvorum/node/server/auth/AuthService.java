@@ -62,7 +62,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Users and roles, as clients call them.
+/// The Auth service: users, roles and permissions.
 final class AuthService extends AuthGrpc.AuthImplBase {
   private final Backend backend;
   private final Admission admission;

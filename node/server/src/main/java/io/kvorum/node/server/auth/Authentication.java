@@ -13,7 +13,7 @@ import io.kvorum.node.server.stage.StateWaiters;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// The parts that know users, wired together.
+/// Wires passwords, tokens, the interceptor and the Auth service together.
 public final class Authentication implements AutoCloseable {
   private final Backend backend;
   private final Passwords passwords;

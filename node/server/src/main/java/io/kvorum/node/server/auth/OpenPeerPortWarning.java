@@ -6,8 +6,8 @@ import io.kvorum.node.server.stage.StateObserver;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Warns, at the start and whenever auth is enabled, that users' rights protect nothing from
-/// whoever reaches the peer port: it asks nobody for a certificate.
+/// Warns, at start and whenever auth is enabled, that the peer port requires no certificate. Anyone
+/// who reaches it can bypass user permissions.
 public final class OpenPeerPortWarning implements StateObserver {
   private static final Logger LOG = LoggerFactory.getLogger("security");
 

@@ -15,9 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Hashes passwords and compares them with their hashes. Both take a tenth of a second of a core by
-/// design, so they have threads of their own, and only so many may wait. Those who are known don't
-/// wait behind those who say who they are, and connections take turns.
+/// Hashes and verifies passwords. Both take a tenth of a second by design, so they run on their own
+/// threads behind a bounded queue. Authenticated callers do not wait behind logins, and connections
+/// take turns.
 final class Passwords implements AutoCloseable {
   /// What bcrypt takes of a password.
   static final int MAX_BYTES = 72;

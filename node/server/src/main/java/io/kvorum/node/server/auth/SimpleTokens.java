@@ -17,11 +17,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
-/// Tokens that mean nothing by themselves: sixteen letters, a dot, and the index of the log entry
-/// that made them. Each member learns of them as it applies that entry, and forgets them when they
-/// have not been shown to it for their time to live, or when it stops.
+/// Opaque tokens: sixteen letters, a dot, and the index of the log entry that created them. A
+/// member learns a token by applying that entry. It forgets the token when it is unused for its
+/// time to live, or on restart.
 ///
-/// The log holds digests only: who can read it can't act for a user.
+/// The log holds only digests, so reading it does not reveal tokens.
 final class SimpleTokens implements TokenProvider, StateObserver {
   private static final int LETTERS = 16;
   private static final String ALPHABET = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";

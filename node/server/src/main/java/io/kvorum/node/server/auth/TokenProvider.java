@@ -5,7 +5,7 @@ import io.kvorum.node.core.kv.Bytes;
 import io.kvorum.node.core.kv.Identity;
 import io.kvorum.node.core.kv.Outcome;
 
-/// What users show instead of their password.
+/// Issues and resolves the tokens that users send instead of their password.
 interface TokenProvider {
 
   /// A token in the making. Its digest goes through the log, so that every member knows it.

@@ -1,4 +1,4 @@
-/// Users at the door: passwords, tokens, and who makes a call.
+/// Authentication: the Auth service, passwords, tokens, and who may call which method.
 @NullMarked
 package io.kvorum.node.server.auth;
 

@@ -1,5 +1,5 @@
-/// How a process becomes a member: its data directory, its identity, and the cluster it forms or
-/// joins.
+/// Start-up: the data directory, the member's identity, and whether it forms, joins or resumes a
+/// cluster.
 @NullMarked
 package io.kvorum.node.server.bootstrap;
 

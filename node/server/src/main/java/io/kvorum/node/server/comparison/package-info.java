@@ -1,4 +1,4 @@
-/// Whether all members have the same state, and who has not.
+/// Corruption detection: compares the hash of this member's state with the other members'.
 @NullMarked
 package io.kvorum.node.server.comparison;
 

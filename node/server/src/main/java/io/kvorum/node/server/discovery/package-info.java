@@ -1,4 +1,4 @@
-/// How the founders of a new cluster find each other when nobody can list them beforehand.
+/// Discovery of the members of a new cluster, by a discovery token or by SRV records.
 @NullMarked
 package io.kvorum.node.server.discovery;
 

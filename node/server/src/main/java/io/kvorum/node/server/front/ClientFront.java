@@ -5,9 +5,8 @@ import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.server.status.LocalStatus;
 import java.util.List;
 
-/// The member's face to clients: hosts gRPC services, and HTTP beside them, on the client URLs. It
-/// opens only when the member has published itself, so a first accepted connection means that the
-/// member has joined.
+/// Serves the gRPC services and HTTP pages on the client URLs. It opens only after the member has
+/// published its attributes, so an accepted connection means that the member has joined.
 public interface ClientFront {
   /// Opens the client port. Services run on the direct executor: their handlers never block.
   ///

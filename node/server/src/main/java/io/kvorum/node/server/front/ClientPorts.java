@@ -20,10 +20,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The member's face: client ports with gRPC and HTTP, ports with HTTP alone, and ports with health
-/// and metrics.
+/// A member's ports for clients: gRPC with HTTP, HTTP only, and health with metrics.
 ///
-/// The metrics ports open as soon as the member runs; the client ports open when it has joined.
+/// The metrics ports open as soon as the member runs. The others open when it has joined.
 public final class ClientPorts implements ClientFront {
 
   private static final Logger LOG = LoggerFactory.getLogger("front");

@@ -4,7 +4,7 @@ import io.kvorum.node.runtime.http.HttpCall;
 import java.util.List;
 import java.util.Map;
 
-/// Which web pages may use this member from a browser, as `--cors` says.
+/// The origins that `--cors` allows to call this member from a browser.
 record CorsOrigins(List<String> allowed) {
 
   private static final List<Map.Entry<String, String>> WHAT =

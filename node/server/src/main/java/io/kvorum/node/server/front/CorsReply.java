@@ -7,7 +7,7 @@ import io.netty.util.concurrent.EventExecutor;
 import java.util.List;
 import java.util.Map;
 
-/// A reply that tells browsers which pages of others may read it.
+/// Adds the CORS headers to a reply.
 record CorsReply(HttpReply reply, List<Map.Entry<String, String>> headers) implements HttpReply {
 
   @Override

@@ -3,7 +3,7 @@ package io.kvorum.node.server.front;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.server.status.LocalStatus;
 
-/// `/debug/vars`: a few numbers of process and consensus, under the names that Go programs use.
+/// `/debug/vars`: a few process and Raft figures, under the names that Go programs use.
 final class DebugPage {
 
   private DebugPage() {}

@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// `/livez` and `/readyz`, whole or one check of them: `/livez` asks whether this process can read
-/// its own store, `/readyz` whether clients should be sent to it.
+/// `/livez` and `/readyz`, and their individual checks. `/livez` tells whether the process can read
+/// its store, `/readyz` whether it should get client traffic.
 final class HealthChecks {
 
   private final LocalStatus status;

@@ -8,7 +8,7 @@ import io.kvorum.node.server.status.LocalStatus.Probe;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// `/health`: alarms, then a leader, then a read the way a client would do it.
+/// `/health`: checks for alarms, then for a leader, then reads as a client would.
 final class HealthPage {
 
   private final LocalStatus status;

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// A request that changes the level of logging: `{"Level":"DEBUG"}`.
+/// Handles a request that changes the log level: `{"Level":"DEBUG"}`.
 final class LogLevelHandler implements HttpRequestHandler {
 
   private static final int MAX_BYTES = 1_024;

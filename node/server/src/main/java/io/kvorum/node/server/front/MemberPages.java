@@ -17,8 +17,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The pages of a member: `/health`, `/livez`, `/readyz` and `/metrics`; towards clients also
-/// `/version`, `/debug/vars`, the level of logging, and the API as JSON. Nothing else.
+/// Routes a member's HTTP requests. Every port serves `/health`, `/livez`, `/readyz` and
+/// `/metrics`. Client ports add `/version`, `/debug/vars`, the log level, the JSON gateway and API
+/// v2.
 final class MemberPages implements HttpPages {
 
   private static final String LOG_LEVEL = "/config/local/log";

@@ -1,4 +1,4 @@
-/// The member's ports for clients: gRPC and HTTP side by side, in plaintext and with TLS.
+/// A member's client ports and its HTTP pages: health, metrics and version.
 @NullMarked
 package io.kvorum.node.server.front;
 

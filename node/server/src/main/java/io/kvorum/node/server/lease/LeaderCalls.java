@@ -2,7 +2,7 @@ package io.kvorum.node.server.lease;
 
 import java.util.concurrent.CompletableFuture;
 
-/// What a follower asks the leader to do for its clients.
+/// The lease calls that a follower forwards to the leader.
 public interface LeaderCalls {
   /// Renews a lease; fails exceptionally when the leader can't be reached or does not lead.
   CompletableFuture<Long> renew(long leaderId, long leaseId);

@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 
 /// Ticks the lessor on the Raft loop and proposes what is due.
 ///
-/// Where it is not sure that it leads a quorum is asked, which also lets the renewals in that wait
-/// at the door.
+/// When the lessor is not sure that it still leads, the driver confirms that with a quorum. This
+/// also releases waiting renewals.
 public final class LeaseDriver {
   private final RaftStage raftStage;
   private final Lessor lessor;

@@ -18,10 +18,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
-/// Answers what clients ask about the time of leases: itself on the leader, through the leader
+/// Serves lease renewals and time-to-live queries: locally on the leader, through the leader
 /// elsewhere.
 ///
-/// Where the lessor is not sure that it leads, a quorum is asked before a client hears anything.
+/// When the lessor is not sure that it still leads, a quorum confirms it before the client gets a
+/// response.
 public final class LeaseRequests {
   /// Between attempts to reach a leader.
   private static final long RETRY_MILLIS = 50;

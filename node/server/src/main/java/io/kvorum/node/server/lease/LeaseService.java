@@ -45,7 +45,7 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/// Leases, as clients call them.
+/// The Lease service: grant, revoke, keep-alive, time to live and list.
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   /// Every member keeps all leases in memory, some 200 bytes each: too many would end all of them,
   /// and again at each start.

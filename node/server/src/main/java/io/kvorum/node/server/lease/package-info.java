@@ -1,4 +1,4 @@
-/// Leases: their clocks on the leader, and the calls of clients.
+/// The Lease service, and lease expiry on the leader.
 @NullMarked
 package io.kvorum.node.server.lease;
 

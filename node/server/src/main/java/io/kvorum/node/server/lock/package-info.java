@@ -1,4 +1,4 @@
-/// Locks and elections: who waits for the same name waits in a queue of keys.
+/// The Lock and Election services. Callers wait in a queue of keys under a common prefix.
 @NullMarked
 package io.kvorum.node.server.lock;
 

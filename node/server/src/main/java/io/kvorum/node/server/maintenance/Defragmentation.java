@@ -9,8 +9,8 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Rewrites the state's files when somebody asks, one time after the other, on a thread of its own.
-/// Who asks while one runs waits for the next one, together with all others that wait.
+/// Rewrites the state's files on request, one run at a time, on its own thread. Requests that
+/// arrive during a run share the next one.
 public final class Defragmentation {
   private static final Logger LOG = LoggerFactory.getLogger(Defragmentation.class);
 

@@ -44,7 +44,7 @@ import io.kvorum.node.server.status.LocalStatus;
 import java.util.List;
 import java.util.function.BiFunction;
 
-/// What operators ask of a single member.
+/// The Maintenance service: administration of a single member.
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   private final Backend backend;
   private final Admission admission;

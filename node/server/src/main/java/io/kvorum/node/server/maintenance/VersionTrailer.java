@@ -8,9 +8,9 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import java.util.function.IntSupplier;
 
-/// Tells the product's version to a caller who asks for it by the header `kvorum-version`, in a
-/// trailer of that name, and the cluster's feature level in `kvorum-feature-level`. The version in
-/// the answer of Status is that of etcd's API.
+/// Answers the request header `kvorum-version` with two trailers: `kvorum-version` for the product
+/// version and `kvorum-feature-level` for the cluster's feature level. The version in the Status
+/// response is that of the etcd API.
 public record VersionTrailer(String version, IntSupplier featureLevel)
     implements ServerInterceptor {
 

@@ -5,10 +5,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.OptionalLong;
 
-/// Decides when history is compacted and up to where. It is called at a steady pace with the time
-/// and the current revision, and asks for neither.
+/// Decides when to compact history, and up to which revision. The caller passes in the time and the
+/// current revision at regular intervals.
 ///
-/// Every member keeps an eye on the revisions, so that a new leader goes on where the old one was.
+/// Every member tracks the revisions, so that a new leader continues where the old one stopped.
 sealed interface AutoCompaction {
 
   /// How often it wants to be called.

@@ -11,7 +11,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Has compactions done that are due by time or revision. Lives on the Raft loop.
+/// Proposes the compactions that [AutoCompaction] finds due. It runs on the Raft loop.
 final class AutoCompactor {
   private static final Logger LOG = LoggerFactory.getLogger(AutoCompactor.class);
 

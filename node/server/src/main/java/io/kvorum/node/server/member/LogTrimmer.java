@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/// Keeps the log short: tells Raft how far the state is durable, and has the state flushed when the
-/// log behind it has grown long. It looks after the heap as well.
+/// Keeps the log short. It tells Raft up to which entry the state is durable, and flushes the state
+/// when the log has grown long. It also drives [HeapGrowth].
 final class LogTrimmer {
   private static final long INTERVAL_MILLIS = 1_000;
 

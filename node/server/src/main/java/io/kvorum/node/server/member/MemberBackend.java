@@ -37,8 +37,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// The member as services, health checks and metrics see it. What the Raft stage knows is published
-/// here as plain values after each of its runs.
+/// The member as services, health checks and metrics see it. The Raft stage publishes its state
+/// here, as plain values, after each run.
 public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
 

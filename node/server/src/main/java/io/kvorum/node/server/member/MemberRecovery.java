@@ -20,12 +20,11 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Brings state and log of a member to where it can go on from, whatever point an earlier life of
-/// it died at.
+/// Recovers a member's state and log at start, wherever the previous process crashed.
 ///
-/// A cluster is founded as if its members had all restored the same snapshot at 1/1, which holds
-/// nothing but the members; each step of that can be done again. How log and state must fit is said
-/// by [Alignment].
+/// A new cluster starts as if all members had restored the same snapshot at term 1, index 1, which
+/// holds only the member list. Each step of that is idempotent. [Alignment] defines how log and
+/// state must match.
 final class MemberRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(MemberRecovery.class);
 

@@ -18,11 +18,11 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A member that shall go on alone, with all that its log holds: what it does not know to be
-/// committed may have been acknowledged all the same.
+/// `--force-new-cluster`: makes this member the only one. It keeps its whole log, because entries
+/// that it does not know to be committed may have been acknowledged.
 ///
-/// While another member answers nothing is done. It would hear from this one that it was removed,
-/// and end for good with data that may be newer.
+/// Nothing happens while another member responds. That member would learn that it was removed and
+/// stop permanently, although its data may be newer.
 final class SingleMemberRecovery {
 
   private static final Logger LOG = LoggerFactory.getLogger(SingleMemberRecovery.class);

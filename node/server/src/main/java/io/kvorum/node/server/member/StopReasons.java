@@ -12,7 +12,7 @@ import io.kvorum.node.storage.rocksdb.StoreFailure;
 import java.io.UncheckedIOException;
 import java.util.Optional;
 
-/// Why a failure of a stage ends the member.
+/// Maps a stage's failure to the reason for which the member stops.
 public final class StopReasons {
   private StopReasons() {}
 

@@ -1,4 +1,4 @@
-/// What a member counts and measures, under etcd's names.
+/// A member's Prometheus metrics, under etcd's names.
 @NullMarked
 package io.kvorum.node.server.metrics;
 

@@ -6,8 +6,8 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 
-/// Turns all calls away while a member founds its cluster, and says so: it has no data, and takes
-/// part in nothing yet.
+/// Rejects all peer calls while the member bootstraps a new cluster, and tells the caller so. The
+/// member has no data yet.
 final class BootstrapInterceptor implements ServerInterceptor {
   private final long clusterId;
 

@@ -5,8 +5,8 @@ import java.net.URI;
 import java.util.List;
 import java.util.Optional;
 
-/// Asks running members who the cluster is; a joining member checks itself against the answer
-/// before it creates anything.
+/// Asks running members to describe the cluster. A joining member checks its configuration against
+/// the answer before it writes anything.
 public interface ClusterProbe {
   /// Asks each URL once, in turn, until one answers or the deadline passes. Blocks.
   Answer ask(List<URI> peerUrls, Optional<PeerTls> tls, long deadlineMillis);

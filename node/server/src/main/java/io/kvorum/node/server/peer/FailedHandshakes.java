@@ -8,8 +8,8 @@ import io.netty.handler.ssl.SslHandler;
 import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
 
-/// Notes who failed to open a connection by TLS. It stands in a listener's pipeline, because gRPC
-/// tells nobody of such connections.
+/// Logs failed TLS handshakes. It is a Netty handler, because gRPC does not report such
+/// connections.
 final class FailedHandshakes extends ChannelInboundHandlerAdapter {
 
   @Override

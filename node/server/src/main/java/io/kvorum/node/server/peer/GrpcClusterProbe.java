@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
-/// Asks over the peer port.
+/// A [ClusterProbe] that calls the peer port.
 public final class GrpcClusterProbe implements ClusterProbe {
   private static final long CLOSE_MILLIS = 1_000;
 

@@ -31,8 +31,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Calls the leader for clients of this member, and others for itself, on connections beside those
-/// of consensus.
+/// Makes unary calls to other members, mostly to the leader on behalf of clients. They do not share
+/// connections with Raft messages.
 public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHashes {
   /// As long as a very large state may take on a slow disk.
   private static final long HASH_MINUTES = 30;

@@ -6,8 +6,8 @@ import io.grpc.ServerTransportFilter;
 import io.kvorum.node.runtime.tls.ServerTls;
 import javax.net.ssl.SSLSession;
 
-/// Looks at the certificate of each connection to the peer port once more when its handshake is
-/// over. A refused connection stays open, and every call on it is turned away.
+/// Checks each peer's certificate again after the handshake. A rejected connection stays open, but
+/// every call on it fails.
 final class PeerCertificates extends ServerTransportFilter {
 
   /// Why calls on a connection are turned away.

@@ -39,8 +39,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Messages between members as they go on the wire. Entries and commands are shared with it, not
-/// copied, on the way out.
+/// Converts messages between members to and from protobuf. Outgoing entries and commands are
+/// shared, not copied.
 final class PeerCodec {
   private PeerCodec() {}
 

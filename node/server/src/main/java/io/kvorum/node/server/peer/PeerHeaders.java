@@ -7,8 +7,7 @@ import java.util.Locale;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/// What stands in the headers of calls between members: who calls whom, in which cluster, and in
-/// which version of the protocol.
+/// The headers of calls between members: sender, receiver, cluster id and protocol version.
 final class PeerHeaders {
   static final int PROTOCOL = 1;
 

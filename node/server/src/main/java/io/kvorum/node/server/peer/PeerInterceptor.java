@@ -18,7 +18,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/// Lets in only members of this cluster that mean this member, and whose certificate is good.
+/// Admits a peer call only if it comes from this cluster, is addressed to this member, and has a
+/// valid certificate.
 final class PeerInterceptor implements ServerInterceptor {
   /// As etcd says it.
   static final Status STRANGER = Status.NOT_FOUND.withDescription("error sender not found");

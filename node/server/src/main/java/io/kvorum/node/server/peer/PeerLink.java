@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The way to one other member: a control lane for what is small and urgent, a bulk lane for
-/// entries, so that heartbeats never queue behind them. They are connections of their own.
+/// The link to one other member. It has a control stream for small, urgent messages and a bulk
+/// stream for entries. They use separate connections, so heartbeats never queue behind entries.
 final class PeerLink {
   private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 

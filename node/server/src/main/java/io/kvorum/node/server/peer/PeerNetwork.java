@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// This member among the others: what it serves them, its links, its calls to the leader. All of it
-/// runs on the Raft loop.
+/// Wires up everything between this member and its peers: the peer service, the links and the calls
+/// to the leader. All of it runs on the Raft loop.
 public final class PeerNetwork {
   private final MemberConfig config;
   private final RaftStage raftStage;

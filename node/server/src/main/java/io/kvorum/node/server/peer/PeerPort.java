@@ -35,11 +35,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// The port for other members, and the event loop that carries what members say to each other.
+/// The port for other members, and the event loop that carries peer traffic.
 ///
-/// Members that found a cluster together ask each other first whether it exists already, so each
-/// opens its port before it asks; otherwise all of them would wait for one another. The others open
-/// it when they run.
+/// The members of a new cluster first ask each other whether it already exists. Each opens its port
+/// before it asks, or all would wait for one another. Other members open it once they run.
 public final class PeerPort implements AutoCloseable {
   private static final long CLOSE_TIMEOUT_MILLIS = 2_000;
 

@@ -43,7 +43,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// What this member does for others, on the Raft loop.
+/// Serves the calls of other members, on the Raft loop.
 final class PeerService extends PeerGrpc.PeerImplBase {
   private final Backend backend;
   private final RaftStage raftStage;

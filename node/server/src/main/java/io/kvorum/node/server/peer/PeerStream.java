@@ -18,11 +18,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// One outgoing stream to another member, kept open: when it breaks it is opened again, after a
-/// pause that grows while nobody answers. Belongs to the Raft loop.
+/// An outgoing stream to another member. It reconnects with backoff when it breaks, and belongs to
+/// the Raft loop.
 ///
-/// Letters that wait because the connection takes no more are bounded; beyond the bound all of them
-/// are dropped, and consensus is told, which then asks the member where to go on.
+/// The queue of unsent messages is bounded. On overflow all of them are dropped and Raft is
+/// notified; it then probes the member for where to continue.
 final class PeerStream {
   private static final long FIRST_PAUSE_MILLIS = 20;
   private static final long LAST_PAUSE_MILLIS = 500;

@@ -19,8 +19,8 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/// All links to other members, on the Raft loop: what the replica sends is queued on the link and
-/// leaves at the end of its run.
+/// The links to all other members, on the Raft loop. Messages from the replica are queued on their
+/// link and flushed at the end of its run.
 public final class PeerTransport implements Outbox {
   private static final long SIGN_INTERVAL_MILLIS = 1_000;
 

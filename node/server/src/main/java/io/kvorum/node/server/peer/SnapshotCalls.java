@@ -9,7 +9,8 @@ import io.kvorum.node.proto.peer.OpenSnapshotRequest;
 import io.kvorum.node.proto.peer.ReadFileRequest;
 import io.kvorum.node.proto.peer.SnapshotManifest;
 
-/// Serves the state to members that fetch it; called on the Raft loop, answered off it.
+/// Serves snapshots to members that fetch them. It is called on the Raft loop and responds from
+/// other threads.
 public interface SnapshotCalls {
   void open(MemberId reader, OpenSnapshotRequest request, StreamObserver<SnapshotManifest> client);
 

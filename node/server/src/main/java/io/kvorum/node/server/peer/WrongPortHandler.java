@@ -12,7 +12,7 @@ import java.io.InputStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Tells clients that have come to the port for members where they should have gone.
+/// Tells a client that has connected to the peer port to use the client port.
 final class WrongPortHandler extends HandlerRegistry {
 
   private static final Status ELSEWHERE =

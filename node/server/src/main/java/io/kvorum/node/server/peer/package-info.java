@@ -1,4 +1,4 @@
-/// Members talking to members: the peer port, its streams and its calls.
+/// Traffic between members: the peer port, Raft message streams, and calls to the leader.
 @NullMarked
 package io.kvorum.node.server.peer;
 

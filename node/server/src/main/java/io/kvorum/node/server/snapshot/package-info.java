@@ -1,4 +1,4 @@
-/// The state as a whole: where it stands on disk, and how it travels from member to member.
+/// The state's folder on disk, and the transfer of snapshots between members.
 @NullMarked
 package io.kvorum.node.server.snapshot;
 

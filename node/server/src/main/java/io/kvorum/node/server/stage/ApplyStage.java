@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Applies committed entries on its own thread: everything that waits becomes one write to the
-/// store. Then, in this order: the view is published, Raft is told of changed members and the
-/// lessor of changed leases, callers are answered, and observers get the events. So an answered
-/// caller finds what it wrote, and a member that learns of a change knows it before anybody hears
-/// that it is done.
+/// Applies committed entries on its own thread. All waiting entries become one write to the store.
+///
+/// Then, in this order, it publishes the view, reports membership changes to Raft and lease changes
+/// to the lessor, answers the callers, and passes the events to observers. So a caller can read
+/// what it wrote, and the member acts on a change before anyone hears that it is done.
 public final class ApplyStage {
   private static final Logger LOG = LoggerFactory.getLogger(ApplyStage.class);
 

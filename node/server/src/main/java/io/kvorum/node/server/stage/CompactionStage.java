@@ -10,7 +10,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Removes what compactions have made invisible, in paced steps on its own thread.
+/// Deletes compacted revisions, in paced steps on its own thread.
 public final class CompactionStage implements StateObserver {
   /// Changes looked at in one step, and the pause behind it: a compaction of a million changes
   /// takes some ten seconds and is hardly felt.

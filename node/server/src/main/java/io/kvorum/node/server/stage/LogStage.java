@@ -13,7 +13,7 @@ import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Makes the log durable on its own thread: everything that waits becomes one write and one sync.
+/// Makes the log durable, on its own thread. All waiting entries become one write and one sync.
 public final class LogStage {
   private static final Logger LOG = LoggerFactory.getLogger(LogStage.class);
 

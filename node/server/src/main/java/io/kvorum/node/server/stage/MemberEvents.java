@@ -1,6 +1,6 @@
 package io.kvorum.node.server.stage;
 
-/// What a member tells its process. Called from its stages: every method returns at once.
+/// What a member reports to its process. The stages call it, so its methods must not block.
 public interface MemberEvents {
   /// Log and state exist on disk, and the member has not spoken to anybody yet. Told once, before
   /// anything else; a failure stops the start.

@@ -3,8 +3,8 @@ package io.kvorum.node.server.stage;
 import io.kvorum.node.core.kv.Applied;
 import io.kvorum.node.core.kv.View;
 
-/// Who follows the state machine: called by the apply stage after each batch, when its view is
-/// published. Must not block.
+/// Follows the state machine. The apply stage calls it after each batch, once the view is
+/// published. It must not block.
 public interface StateObserver {
   /// A batch was applied. The view in it is open for the length of the call.
   void applied(Applied applied);

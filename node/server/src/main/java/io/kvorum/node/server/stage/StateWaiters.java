@@ -8,8 +8,8 @@ import java.util.PriorityQueue;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 
-/// Calls that wait until the state of this member has come so far, or for so long. How far is a
-/// number that only grows, as the applied index.
+/// Calls that wait, with a timeout, until this member's state reaches some point, such as an
+/// applied index.
 public final class StateWaiters implements StateObserver {
   /// More than wait for a member that is a moment behind; the rest need not wait and is told so.
   private static final int MAX_WAITING = 10_000;

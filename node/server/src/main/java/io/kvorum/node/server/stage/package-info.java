@@ -1,4 +1,5 @@
-/// The member's stages: Raft, log and apply, each with one writer and a bounded queue.
+/// The pipeline of a write: the Raft, log and apply stages, each with one thread and a bounded
+/// queue.
 @NullMarked
 package io.kvorum.node.server.stage;
 

@@ -3,8 +3,8 @@ package io.kvorum.node.server.status;
 import java.util.Arrays;
 import java.util.concurrent.atomic.LongAdder;
 
-/// How long something took each time, counted in buckets whose bounds double. Counting takes no
-/// lock and allocates nothing.
+/// A histogram of durations, with bucket bounds that double. Recording takes no lock and allocates
+/// nothing.
 public final class DurationHistogram {
   private final double[] bounds;
   private final LongAdder[] counts;

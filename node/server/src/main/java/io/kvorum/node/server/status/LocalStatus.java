@@ -4,8 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// What anybody may ask a running member without disturbing it: health endpoints and metrics read
-/// it, from any thread.
+/// A running member's status. Health checks and metrics read it from any thread.
 public interface LocalStatus {
   /// Where this member stands now; answered without a quorum.
   Standing standing();

@@ -4,7 +4,7 @@ import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/// What a member counts while it runs. They only grow, but for the gauges.
+/// A member's counters and gauges.
 public final class MemberCounters {
   public final LongAdder proposalsFailed = new LongAdder();
   public final LongAdder readsFailed = new LongAdder();

@@ -1,4 +1,4 @@
-/// The log's files on a real disk.
+/// The Raft log's segment files on disk.
 @NullMarked
 package io.kvorum.node.storage.log;
 

@@ -1,4 +1,4 @@
-/// The state on disk: the store's port over RocksDB, checkpoints of it, and their installation.
+/// The state machine's store on RocksDB, with checkpoints for snapshots.
 @NullMarked
 package io.kvorum.node.storage.rocksdb;
 
