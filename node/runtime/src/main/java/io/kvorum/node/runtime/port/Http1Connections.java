@@ -22,13 +22,13 @@ final class Http1Connections {
   /// All headers of a request together, as Go's and other servers bound them.
   private static final int MAX_HEADER_BYTES = 16 * 1024;
 
-  private final ClientTimeouts patience;
+  private final ClientTimeouts timeouts;
   private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
   private volatile boolean draining;
 
-  Http1Connections(ClientTimeouts patience) {
-    this.patience = patience;
+  Http1Connections(ClientTimeouts timeouts) {
+    this.timeouts = timeouts;
   }
 
   /// Puts HTTP/1.1 behind a handler that is about to leave.
@@ -41,7 +41,7 @@ final class Http1Connections {
     // Whoever answers asks for each message: the next request waits in the socket.
     ctx.channel().config().setAutoRead(false);
     ChannelPipeline pipeline = ctx.pipeline();
-    var deadline = new RequestDeadline(patience);
+    var deadline = new RequestDeadline(timeouts);
     String last = ctx.name();
     for (var next :
         new ChannelHandler[] {

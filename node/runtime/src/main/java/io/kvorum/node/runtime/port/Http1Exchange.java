@@ -47,7 +47,7 @@ final class Http1Exchange implements HttpReply {
   private long missingBytes;
 
   private long unwantedBytes;
-  private @Nullable HttpRequestHandler talk;
+  private @Nullable HttpRequestHandler bodyHandler;
   private @Nullable Supplier<CompletableFuture<HttpAnswer>> page;
   private boolean received;
   private boolean reading;
@@ -90,8 +90,8 @@ final class Http1Exchange implements HttpReply {
     sendContinue();
   }
 
-  void talk(HttpPages.HandlerFactory handlerFactory) {
-    talk = handlerFactory.open(this);
+  void handleWith(HttpPages.HandlerFactory handlerFactory) {
+    bodyHandler = handlerFactory.open(this);
   }
 
   boolean isReceived() {
@@ -125,7 +125,7 @@ final class Http1Exchange implements HttpReply {
       // Kept under way, so that a client that leaves is noticed.
       handler.readNextRequest(ctx);
     }
-    HttpRequestHandler listener = talk;
+    HttpRequestHandler listener = bodyHandler;
     if (listener == null || answered) {
       readAway(bytes, last);
       return;
@@ -177,16 +177,16 @@ final class Http1Exchange implements HttpReply {
   }
 
   void drain() {
-    if (talk != null && !answered) {
-      talk.drain();
+    if (bodyHandler != null && !answered) {
+      bodyHandler.drain();
     } else if (answered) {
       var _ = ctx.close();
     }
   }
 
   void gone() {
-    if (talk != null && !answered) {
-      talk.gone();
+    if (bodyHandler != null && !answered) {
+      bodyHandler.gone();
     }
   }
 

@@ -180,7 +180,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     if (!begun.expectsBody(handlerFactory == null)) {
       begun.answer(HttpAnswer.text(413, "Request Entity Too Large\n"));
     } else if (handlerFactory != null) {
-      begun.talk(handlerFactory);
+      begun.handleWith(handlerFactory);
     } else {
       begun.page(() -> pages.answer(call));
       read(ctx);

@@ -34,11 +34,11 @@ final class Http2Exchange implements HttpReply {
 
   private final ChannelHandlerContext ctx;
   private final GrpcHttp2ConnectionHandler handler;
-  private final OpenExchanges talks;
+  private final OpenExchanges exchanges;
   private final int streamId;
   private final boolean head;
 
-  private @Nullable HttpRequestHandler talk;
+  private @Nullable HttpRequestHandler bodyHandler;
   private @Nullable Supplier<CompletableFuture<HttpAnswer>> page;
   private @Nullable ScheduledFuture<?> deadline;
 
@@ -54,12 +54,12 @@ final class Http2Exchange implements HttpReply {
   Http2Exchange(
       ChannelHandlerContext ctx,
       GrpcHttp2ConnectionHandler handler,
-      OpenExchanges talks,
+      OpenExchanges exchanges,
       int streamId,
       boolean head) {
     this.ctx = ctx;
     this.handler = handler;
-    this.talks = talks;
+    this.exchanges = exchanges;
     this.streamId = streamId;
     this.head = head;
   }
@@ -71,15 +71,15 @@ final class Http2Exchange implements HttpReply {
     page = source;
   }
 
-  void talk(HttpPages.HandlerFactory handlerFactory) {
-    talks.add(this);
-    talk = handlerFactory.open(this);
+  void handleWith(HttpPages.HandlerFactory handlerFactory) {
+    exchanges.add(this);
+    bodyHandler = handlerFactory.open(this);
   }
 
   /// What would go on for long ends now.
   void drain() {
-    if (talk != null && !answered) {
-      talk.drain();
+    if (bodyHandler != null && !answered) {
+      bodyHandler.drain();
     }
   }
 
@@ -88,7 +88,7 @@ final class Http2Exchange implements HttpReply {
   /// @return how many of its bytes are dealt with
   int receive(ByteBuf data, int padding, boolean last) {
     int bytes = data.readableBytes();
-    boolean kept = talk != null && !answered && bytes > 0;
+    boolean kept = bodyHandler != null && !answered && bytes > 0;
     if (kept) {
       waiting.add(ByteBufUtil.getBytes(data));
     }
@@ -119,7 +119,7 @@ final class Http2Exchange implements HttpReply {
 
   /// Gives the reader what it has asked for.
   private void handOn() {
-    HttpRequestHandler listener = talk;
+    HttpRequestHandler listener = bodyHandler;
     if (handing || listener == null) {
       return;
     }
@@ -163,12 +163,12 @@ final class Http2Exchange implements HttpReply {
 
   /// The stream is closed.
   void gone() {
-    talks.remove(this);
+    exchanges.remove(this);
     waiting.clear();
     cancelDeadline();
-    if (talk != null && !answered) {
+    if (bodyHandler != null && !answered) {
       answered = true;
-      talk.gone();
+      bodyHandler.gone();
     }
   }
 
@@ -279,7 +279,7 @@ final class Http2Exchange implements HttpReply {
   /// What the client still sends is read away.
   private void answered() {
     answered = true;
-    talks.remove(this);
+    exchanges.remove(this);
     cancelDeadline();
     while (!waiting.isEmpty()) {
       acknowledge(waiting.remove().length);

@@ -27,16 +27,16 @@ final class Http2Pages extends Http2FrameListenerDecorator {
 
   private final HttpPages pages;
   private final GrpcHttp2ConnectionHandler handler;
-  private final OpenExchanges talks;
+  private final OpenExchanges exchanges;
 
   /// Requests that are not answered to their end. Bounded by the number of concurrent streams.
   private final Map<Integer, Http2Exchange> exchanges = new HashMap<>();
 
-  private Http2Pages(HttpPages pages, GrpcHttp2ConnectionHandler handler, OpenExchanges talks) {
+  private Http2Pages(HttpPages pages, GrpcHttp2ConnectionHandler handler, OpenExchanges exchanges) {
     super(handler.decoder().frameListener());
     this.pages = pages;
     this.handler = handler;
-    this.talks = talks;
+    this.exchanges = exchanges;
     handler
         .connection()
         .addListener(
@@ -51,8 +51,8 @@ final class Http2Pages extends Http2FrameListenerDecorator {
             });
   }
 
-  static void install(GrpcHttp2ConnectionHandler handler, HttpPages pages, OpenExchanges talks) {
-    Http2FrameListener listener = new Http2Pages(pages, handler, talks);
+  static void install(GrpcHttp2ConnectionHandler handler, HttpPages pages, OpenExchanges exchanges) {
+    Http2FrameListener listener = new Http2Pages(pages, handler, exchanges);
     handler.decoder().frameListener(listener);
   }
 
@@ -125,7 +125,7 @@ final class Http2Pages extends Http2FrameListenerDecorator {
       return;
     }
     String method = text(headers.method());
-    var exchange = new Http2Exchange(ctx, handler, talks, streamId, method.equals("HEAD"));
+    var exchange = new Http2Exchange(ctx, handler, exchanges, streamId, method.equals("HEAD"));
     exchanges.put(streamId, exchange);
     begin(exchange, method, text(headers.path()), headers(headers), RemoteClient.of(ctx));
     if (endStream) {
@@ -150,7 +150,7 @@ final class Http2Pages extends Http2FrameListenerDecorator {
     if (handlerFactory == null) {
       exchange.page(() -> pages.answer(call));
     } else {
-      exchange.talk(handlerFactory);
+      exchange.handleWith(handlerFactory);
     }
   }
 

@@ -55,10 +55,10 @@ final class PortProtocols {
 
   private final @Nullable HttpPages pages;
   private final Http1Connections http1;
-  private final OpenExchanges talks;
+  private final OpenExchanges exchanges;
   private final @Nullable ServerTls tls;
   private final boolean plain;
-  private final ClientTimeouts patience;
+  private final ClientTimeouts timeouts;
   private final int maxMessageBytes;
   private final RequestMemory memory;
   private final AtomicInteger undecided = new AtomicInteger();
@@ -71,18 +71,18 @@ final class PortProtocols {
   PortProtocols(
       @Nullable HttpPages pages,
       Http1Connections http1,
-      OpenExchanges talks,
+      OpenExchanges exchanges,
       @Nullable ServerTls tls,
       boolean plain,
-      ClientTimeouts patience,
+      ClientTimeouts timeouts,
       int maxMessageBytes,
       RequestMemory memory) {
-    this.patience = patience;
+    this.timeouts = timeouts;
     this.maxMessageBytes = maxMessageBytes;
     this.memory = memory;
     this.pages = pages;
     this.http1 = http1;
-    this.talks = talks;
+    this.exchanges = exchanges;
     this.tls = tls;
     this.plain = plain;
   }
@@ -102,7 +102,7 @@ final class PortProtocols {
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpcHandler) {
       MessageLengths.install(grpcHandler, maxMessageBytes, memory);
       if (pages != null) {
-        Http2Pages.install(grpcHandler, pages, talks);
+        Http2Pages.install(grpcHandler, pages, exchanges);
       }
       FrameLimits.install(grpcHandler);
       return new Decision(grpcHandler, tls != null && !plain);
@@ -140,10 +140,10 @@ final class PortProtocols {
       }
       deadline =
           ctx.executor()
-              .schedule(() -> hangUp(ctx), patience.decisionMillis(), TimeUnit.MILLISECONDS);
+              .schedule(() -> hangUp(ctx), timeouts.decisionMillis(), TimeUnit.MILLISECONDS);
       if (secure && tls != null) {
         sslHandler = tls.context().newHandler(ctx.alloc());
-        sslHandler.setHandshakeTimeoutMillis(patience.decisionMillis());
+        sslHandler.setHandshakeTimeoutMillis(timeouts.decisionMillis());
         ctx.pipeline().addBefore(ctx.name(), null, sslHandler);
       }
     }

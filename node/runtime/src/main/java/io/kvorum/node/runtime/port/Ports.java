@@ -50,12 +50,12 @@ public final class Ports {
   private final GrpcMetrics metrics;
   private final @Nullable ServerTls tls;
   private final Limits limits;
-  private final ClientTimeouts patience;
+  private final ClientTimeouts timeouts;
   private final RequestMemory memory;
   private final ConnectionMemory held;
   private final ConnectionLimit connections;
   private final Http1Connections http1;
-  private final OpenExchanges talks = new OpenExchanges();
+  private final OpenExchanges exchanges = new OpenExchanges();
   private final List<Server> servers = new ArrayList<>();
 
   /// What clients may do.
@@ -83,17 +83,17 @@ public final class Ports {
       GrpcMetrics metrics,
       @Nullable ServerTls tls,
       Limits limits,
-      ClientTimeouts patience) {
+      ClientTimeouts timeouts) {
     this.loops = loops;
     this.metrics = metrics;
     this.tls = tls;
     this.limits = limits;
-    this.patience = patience;
+    this.timeouts = timeouts;
     this.memory = RequestMemory.ofHeap(limits.maxMessageBytes());
     long capacity = Math.max(Runtime.getRuntime().maxMemory() / 2, 2L * limits.maxMessageBytes());
     this.held = new ConnectionMemory(capacity);
     this.connections = new ConnectionLimit("clients", OpenFiles.ofProcess().ofClients(), held);
-    this.http1 = new Http1Connections(patience);
+    this.http1 = new Http1Connections(timeouts);
   }
 
   /// Opens a port.
@@ -102,10 +102,10 @@ public final class Ports {
         new PortProtocols(
             content.pages(),
             http1,
-            talks,
+            exchanges,
             listener.secure() ? tls : null,
             listener.plain(),
-            patience,
+            timeouts,
             limits.maxMessageBytes(),
             memory);
     EventLoops.Place place = loops.place(listener.address());
@@ -168,7 +168,7 @@ public final class Ports {
     }
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(deadlineMillis);
     // First HTTP/1.1: gRPC's servers close connections that are not theirs at once.
-    talks.drain();
+    exchanges.drain();
     http1.drain(Math.min(deadlineMillis, HTTP_DRAIN_MILLIS));
     open.forEach(Server::shutdown);
     for (Server server : open) {

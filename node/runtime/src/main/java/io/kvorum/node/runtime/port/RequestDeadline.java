@@ -10,19 +10,19 @@ import org.jspecify.annotations.Nullable;
 /// that stays idle for too long.
 final class RequestDeadline extends ChannelInboundHandlerAdapter {
 
-  private final ClientTimeouts patience;
+  private final ClientTimeouts timeouts;
   private @Nullable ScheduledFuture<?> pending;
   private boolean receiving;
 
-  RequestDeadline(ClientTimeouts patience) {
-    this.patience = patience;
+  RequestDeadline(ClientTimeouts timeouts) {
+    this.timeouts = timeouts;
   }
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     if (!receiving) {
       receiving = true;
-      closeAfter(ctx, patience.requestMillis());
+      closeAfter(ctx, timeouts.requestMillis());
     }
     ctx.fireChannelRead(message);
   }
@@ -43,7 +43,7 @@ final class RequestDeadline extends ChannelInboundHandlerAdapter {
     if (millis == 0) {
       cancel();
     } else {
-      closeAfter(ctx, Math.min(millis, patience.bodyMillis()));
+      closeAfter(ctx, Math.min(millis, timeouts.bodyMillis()));
     }
   }
 
@@ -56,13 +56,13 @@ final class RequestDeadline extends ChannelInboundHandlerAdapter {
   /// The answer is out: from now on the connection is idle.
   void answered(ChannelHandlerContext ctx) {
     receiving = false;
-    closeAfter(ctx, patience.idleMillis());
+    closeAfter(ctx, timeouts.idleMillis());
   }
 
   /// What still comes is read away for a moment.
   void lingers(ChannelHandlerContext ctx) {
     receiving = true;
-    closeAfter(ctx, patience.lingerMillis());
+    closeAfter(ctx, timeouts.lingerMillis());
   }
 
   private void closeAfter(ChannelHandlerContext ctx, long millis) {

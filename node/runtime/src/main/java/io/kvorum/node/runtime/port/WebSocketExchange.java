@@ -40,7 +40,7 @@ final class WebSocketExchange implements HttpReply {
 
   private final Http1Handler handler;
   private final ChannelHandlerContext ctx;
-  private final HttpRequestHandler talk;
+  private final HttpRequestHandler bodyHandler;
   private boolean ended;
 
   /// Agrees, and begins the call.
@@ -62,7 +62,7 @@ final class WebSocketExchange implements HttpReply {
                     Unpooled.EMPTY_BUFFER,
                     request.headers(),
                     EmptyHttpHeaders.INSTANCE));
-    this.talk = handlerFactory.open(this);
+    this.bodyHandler = handlerFactory.open(this);
   }
 
   static boolean isAskedFor(HttpRequest request) {
@@ -87,7 +87,7 @@ final class WebSocketExchange implements HttpReply {
           ctx.writeAndFlush(new PongWebSocketFrame(ping.content().retain()))
               .addListener(_ -> readMore());
       case PongWebSocketFrame _ -> readMore();
-      case WebSocketFrame piece when !ended -> talk.piece(bytes(piece));
+      case WebSocketFrame piece when !ended -> bodyHandler.piece(bytes(piece));
       // The end of the request that has opened this.
       case Object _ -> readMore();
     }
@@ -106,14 +106,14 @@ final class WebSocketExchange implements HttpReply {
 
   void drain() {
     if (!ended) {
-      talk.drain();
+      bodyHandler.drain();
     }
   }
 
   void gone() {
     if (!ended) {
       ended = true;
-      talk.gone();
+      bodyHandler.gone();
     }
   }
 

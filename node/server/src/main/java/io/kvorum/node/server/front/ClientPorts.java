@@ -42,7 +42,7 @@ public final class ClientPorts implements ClientFront {
       EventLoops loops,
       MemberMetrics metrics,
       @Nullable ServerTls tls,
-      ClientTimeouts patience) {
+      ClientTimeouts timeouts) {
     this.config = config;
     this.metrics = metrics;
     this.ports =
@@ -51,7 +51,7 @@ public final class ClientPorts implements ClientFront {
             metrics.grpc(),
             tls,
             new Ports.Limits(maxMessageBytes(), config.calls(), config.listen().reusePort()),
-            patience);
+            timeouts);
   }
 
   /// Fails early, before the member joins anything, when a port is taken that it will need: those

@@ -89,7 +89,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   /// What a request says beside its body.
   ///
   /// @param remote the address it came from
-  record Request(Metadata metadata, SocketAddress remote, String authority, GrpcTimeout patience) {}
+  record Request(Metadata metadata, SocketAddress remote, String authority, GrpcTimeout timeout) {}
 
   /// @param maxMessageBytes of a message as protobuf
   /// @param maxBodyBytes of a message as JSON
@@ -109,13 +109,13 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     this.frames = new JsonFrames(limits.maxBodyBytes());
     this.granted = () -> onLoop(this::roomGranted);
     this.prototype = prototype(method.getMethodDescriptor());
-    this.deadline = deadline(request.patience());
+    this.deadline = deadline(request.timeout());
     reply.bodyWithin(BODY_MILLIS);
     reply.readMore();
   }
 
-  private @Nullable ScheduledFuture<?> deadline(GrpcTimeout patience) {
-    return switch (patience) {
+  private @Nullable ScheduledFuture<?> deadline(GrpcTimeout timeout) {
+    return switch (timeout) {
       case GrpcTimeout.Endless _ -> null;
       case GrpcTimeout.Limited(long nanos) ->
           reply.loop().schedule(() -> expire(TOO_LATE), Math.max(nanos, 0), TimeUnit.NANOSECONDS);

@@ -61,16 +61,15 @@ public final class JsonGateway {
     return method == null || !call.method().equals("POST") ? null : handlerFactory(method, call);
   }
 
-  private <Q, S> HttpPages.HandlerFactory handlerFactory(
-      ServerMethodDefinition<Q, S> method, HttpCall call) {
-    GrpcTimeout patience = GrpcTimeout.of(call.header("grpc-timeout"));
+  private <Q, S> HttpPages.HandlerFactory handlerFactory(ServerMethodDefinition<Q, S> method, HttpCall call) {
+    GrpcTimeout timeout = GrpcTimeout.of(call.header("grpc-timeout"));
     return reply -> {
       Metadata metadata = metadata(call);
       ServerStreamTracer tracer =
           tracers.newServerStreamTracer(method.getMethodDescriptor().getFullMethodName(), metadata);
       return new GatewayCall<>(
           method,
-          new GatewayCall.Request(metadata, call.client().address(), call.header("host"), patience),
+          new GatewayCall.Request(metadata, call.client().address(), call.header("host"), timeout),
           limits,
           tracer,
           reply);

@@ -17,7 +17,7 @@ final class LogTrimmer {
   /// A restart applies this many entries in a few seconds.
   private static final long MAX_UNFLUSHED_ENTRIES = 200_000;
 
-  private final StateHolder home;
+  private final StateHolder stateHolder;
   private final RaftStage raftStage;
   private final LongSupplier appliedIndex;
   private final Consumer<Throwable> onFailure;
@@ -29,12 +29,12 @@ final class LogTrimmer {
   private long lastApplied;
 
   LogTrimmer(
-      StateHolder home,
+      StateHolder stateHolder,
       RaftStage raftStage,
       LongSupplier appliedIndex,
       HeapGrowth heap,
       Consumer<Throwable> onFailure) {
-    this.home = home;
+    this.stateHolder = stateHolder;
     this.raftStage = raftStage;
     this.appliedIndex = appliedIndex;
     this.heap = heap;
@@ -50,7 +50,7 @@ final class LogTrimmer {
   private void look() {
     try {
       heap.look();
-      long persisted = home.persistedIndex();
+      long persisted = stateHolder.persistedIndex();
       long applied = appliedIndex.getAsLong();
       if (persisted > lastPersisted || applied > lastApplied) {
         lastPersisted = persisted;
@@ -58,7 +58,7 @@ final class LogTrimmer {
         raftStage.post(replica -> replica.flushed(persisted));
       }
       if (applied - persisted > MAX_UNFLUSHED_ENTRIES) {
-        home.requestFlush();
+        stateHolder.requestFlush();
       }
     } catch (RuntimeException failure) {
       onFailure.accept(failure);

@@ -64,7 +64,7 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   record Parts(
       RaftStage raftStage,
       LatestView views,
-      StateHolder home,
+      StateHolder stateHolder,
       RequestIds ids,
       Executor slowReaders,
       Supplier<Cluster> cluster,
@@ -215,7 +215,7 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
 
   @Override
   public long bytesOnDisk() {
-    return parts.home().current().store().bytesOnDisk();
+    return parts.stateHolder().current().store().bytesOnDisk();
   }
 
   @Override

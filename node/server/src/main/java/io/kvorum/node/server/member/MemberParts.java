@@ -122,7 +122,7 @@ final class MemberParts {
   final OpenStreams streams = new OpenStreams();
   private final PeerPort port;
   final RaftStage raftStage;
-  final StateHolder home;
+  final StateHolder stateHolder;
   final MemberRecovery.Recovered recovered;
   private final LatestView views;
   final MemberBackend backend;
@@ -139,7 +139,7 @@ final class MemberParts {
   final ApplyStage apply;
   final LogStage log;
   final CompactionStage compaction;
-  final LogTrimmer housekeeping;
+  final LogTrimmer logTrimmer;
   private final Admission admission;
   final Authentication authentication;
   private final ClusterService clusterService;
@@ -160,9 +160,9 @@ final class MemberParts {
     NodeConfig.Timing timing = config.timing();
     raftStage = new RaftStage(port.loops().next(), timing.tickMillis(), failed);
     long heapBytes = Runtime.getRuntime().maxMemory();
-    home = new StateHolder(config.folders().state(), StoreSettings.beside(heapBytes), failed::accept);
-    recovered = recover(config, home);
-    views = new LatestView(home.current().kv().view());
+    stateHolder = new StateHolder(config.folders().state(), StoreSettings.beside(heapBytes), failed::accept);
+    recovered = recover(config, stateHolder);
+    views = new LatestView(stateHolder.current().kv().view());
     slowReaders = slowReaders();
     watchReader =
         Executors.newSingleThreadExecutor(
@@ -171,7 +171,7 @@ final class MemberParts {
         new MemberBackend(
             config,
             new MemberBackend.Parts(
-                raftStage, views, home, ids, slowReaders, this::cluster, this::appliedIndex));
+                raftStage, views, stateHolder, ids, slowReaders, this::cluster, this::appliedIndex));
     long fragmentBytes = config.limits().maxRequestBytes() + (long) FRAGMENT_OVERHEAD_BYTES;
     hub =
         new WatchHub(
@@ -195,7 +195,7 @@ final class MemberParts {
               view,
               System.nanoTime());
     }
-    snapshotSender = new SnapshotSender(home, config.folders().received(), backend.counters());
+    snapshotSender = new SnapshotSender(stateHolder, config.folders().received(), backend.counters());
     network =
         new PeerNetwork(
             config,
@@ -205,7 +205,7 @@ final class MemberParts {
             new PeerNetwork.Hooks(removed, snapshotSender::isReading));
     snapshotFetch =
         new SnapshotFetch(
-            home,
+            stateHolder,
             config.folders().received(),
             network,
             raftStage,
@@ -234,7 +234,7 @@ final class MemberParts {
             MemberParts::unixNanos);
     apply =
         new ApplyStage(
-            home.current().kv(),
+            stateHolder.current().kv(),
             recovered.cluster(),
             new ApplyStage.Wiring(
                 raftStage,
@@ -253,14 +253,14 @@ final class MemberParts {
             failed);
     compaction =
         new CompactionStage(
-            () -> new Compaction(home.current().store()),
-            home::retireReplaced,
-            home::requestFlush,
+            () -> new Compaction(stateHolder.current().store()),
+            stateHolder::retireReplaced,
+            stateHolder::requestFlush,
             apply,
             failed);
-    housekeeping =
+    logTrimmer =
         new LogTrimmer(
-            home,
+            stateHolder,
             raftStage,
             this::appliedIndex,
             HeapGrowth.ofProcess(backend.answerMemory()::taken),
@@ -268,11 +268,11 @@ final class MemberParts {
     admission = new Admission(backend, ids, config.limits().maxRequestBytes());
   }
 
-  private static MemberRecovery.Recovered recover(MemberConfig config, StateHolder home) {
+  private static MemberRecovery.Recovered recover(MemberConfig config, StateHolder stateHolder) {
     try {
-      return MemberRecovery.recover(config, home);
+      return MemberRecovery.recover(config, stateHolder);
     } catch (RuntimeException | Error failure) {
-      home.close();
+      stateHolder.close();
       throw failure;
     }
   }
@@ -377,7 +377,7 @@ final class MemberParts {
                         admission,
                         config.versions().api(),
                         new Defragmentation(
-                            () -> home.current().store().defragment(), backend.counters())),
+                            () -> stateHolder.current().store().defragment(), backend.counters())),
                     new VersionTrailer(Version.product(), backend::featureLevel)),
             authentication.service(admission),
             new HealthStatusManager().getHealthService());
@@ -430,7 +430,7 @@ final class MemberParts {
 
   private ApplyStage.Restored restore(Snapshot snapshot) {
     Path received = snapshotFetch.takeFetched(snapshot);
-    StateHolder.Opened opened = home.replaceBy(received, snapshot.position());
+    StateHolder.Opened opened = stateHolder.replaceBy(received, snapshot.position());
     try (View view = opened.kv().view()) {
       return new ApplyStage.Restored(opened.kv(), StateHolder.cluster(view));
     }
@@ -445,7 +445,7 @@ final class MemberParts {
 
     @Override
     public void logFollows(Snapshot snapshot) {
-      home.logFollows(snapshot.position());
+      stateHolder.logFollows(snapshot.position());
     }
   }
 
@@ -462,7 +462,7 @@ final class MemberParts {
   void close(boolean graceful) {
     raftStage.close();
     network.close();
-    housekeeping.close();
+    logTrimmer.close();
     snapshotFetch.close();
     log.close();
     apply.close();
@@ -476,8 +476,8 @@ final class MemberParts {
     recovered.log().close();
     views.close();
     if (graceful) {
-      home.current().store().flush();
+      stateHolder.current().store().flush();
     }
-    home.close();
+    stateHolder.close();
   }
 }

@@ -33,14 +33,14 @@ final class MemberRecovery {
   /// What a member starts with.
   record Recovered(DiskLog log, Restored restored, Cluster cluster, int featureLevel) {}
 
-  static Recovered recover(MemberConfig config, StateHolder home) {
-    Kv kv = home.current().kv();
+  static Recovered recover(MemberConfig config, StateHolder stateHolder) {
+    Kv kv = stateHolder.current().kv();
     if (config.founding() instanceof Founding.Found found && kv.appliedIndex() == 0) {
-      InitialState.found(kv, home.current().store(), found.members());
+      InitialState.found(kv, stateHolder.current().store(), found.members());
     }
     DiskLog log = openLog(config, kv);
     try (View view = kv.view()) {
-      HardState hardState = alignLog(config, log.log(), home);
+      HardState hardState = alignLog(config, log.log(), stateHolder);
       Cluster cluster = StateHolder.cluster(view);
       if (config.founding() instanceof Founding.Resume(boolean alone) && alone) {
         hardState =
@@ -75,19 +75,19 @@ final class MemberRecovery {
         new LogPosition(kv.appliedTerm(), kv.appliedIndex()));
   }
 
-  private static HardState alignLog(MemberConfig config, Log log, StateHolder home) {
+  private static HardState alignLog(MemberConfig config, Log log, StateHolder stateHolder) {
     var found = log.recovered();
     found
         .tornTail()
         .ifPresent(torn -> LOG.info("cut a torn tail of {} at {}", torn.path(), torn.offset()));
-    Kv kv = home.current().kv();
+    Kv kv = stateHolder.current().kv();
     var applied = new LogPosition(kv.appliedTerm(), kv.appliedIndex());
-    Optional<LogPosition> installed = home.installedAt();
+    Optional<LogPosition> installed = stateHolder.installedAt();
     HardState hardState =
         Alignment.align(log, config.folders().log().toString(), applied, installed.orElse(null));
     if (installed.isPresent()) {
       LOG.info("a snapshot at {} was installed; the log follows it", installed.get());
-      home.logFollows(installed.get());
+      stateHolder.logFollows(installed.get());
     }
     return hardState;
   }

@@ -156,7 +156,7 @@ public final class RunningMember implements Member {
     parts.apply.start();
     parts.compaction.start();
     parts.hub.start();
-    parts.housekeeping.start();
+    parts.logTrimmer.start();
     parts.raftStage.start(
         new RaftStage.Running(
             parts.replica(new ReplicaListener()), parts::appliedIndex, parts.backend::publish, parts.network::flush));
@@ -164,7 +164,7 @@ public final class RunningMember implements Member {
     parts.raftStage.loop().execute(leaseDriver::start);
     parts.v2.start(parts.raftStage.loop());
     startTimers();
-    LOG.info("member {} started at entry {}", self, parts.home.current().kv().appliedIndex());
+    LOG.info("member {} started at entry {}", self, parts.stateHolder.current().kv().appliedIndex());
   }
 
   private void introducePeers() {

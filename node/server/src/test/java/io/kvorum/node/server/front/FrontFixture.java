@@ -55,7 +55,7 @@ class FrontFixture implements AutoCloseable {
             new MemberMetrics(
                 config.extensiveMetrics(), config.comparisons(), config.dataDirectory()),
             NodeTls.load(config).clients(),
-            patience());
+            timeouts());
     front.requirePortsFree();
     front.openMetrics(member);
     front.open(
@@ -68,7 +68,7 @@ class FrontFixture implements AutoCloseable {
   void prepare(String ownAddress) throws Exception {}
 
   /// How long clients may take.
-  ClientTimeouts patience() {
+  ClientTimeouts timeouts() {
     return ClientTimeouts.USUAL;
   }
 

@@ -138,7 +138,7 @@ final class JsonCallsTest {
     var impatient =
         new FrontFixture("http") {
           @Override
-          ClientTimeouts patience() {
+          ClientTimeouts timeouts() {
             return new ClientTimeouts(10_000, 2_000, 2_000, 60_000, 2_000);
           }
         };

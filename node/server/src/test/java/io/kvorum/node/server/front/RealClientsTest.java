@@ -168,19 +168,19 @@ final class RealClientsTest {
               "--trusted-ca-file=" + certificates.file("ca.crt"),
               "--client-crl-file=" + certificates.file("revoked.crl"))) {
         String session = certificates.file("session" + version);
-        assertThat(talk(front, certificates, version, "-sess_out", session))
+        assertThat(bodyHandler(front, certificates, version, "-sess_out", session))
             .contains("New, TLS", "\"health\":\"true\"");
-        assertThat(talk(front, certificates, version, "-sess_in", session))
+        assertThat(bodyHandler(front, certificates, version, "-sess_in", session))
             .contains("Reused, TLS", "\"health\":\"true\"");
         certificates.revoke("alice");
-        assertThat(talk(front, certificates, version, "-sess_in", session))
+        assertThat(bodyHandler(front, certificates, version, "-sess_in", session))
             .doesNotContain("health");
       }
     }
   }
 
   /// What openssl prints of a TLS connection and the answer on it.
-  private static String talk(
+  private static String bodyHandler(
       FrontFixture front, Certificates certificates, String version, String... more) {
     return Program.command(
             "openssl",
@@ -221,7 +221,7 @@ final class RealClientsTest {
                   "--cert-file=" + certificates.file("server.crt"),
                   "--key-file=" + certificates.file("server.key")) {
                 @Override
-                ClientTimeouts patience() {
+                ClientTimeouts timeouts() {
                   return new ClientTimeouts(300, 15_000, 60_000, 120_000, 2_000);
                 }
               };
