@@ -33,7 +33,7 @@ import java.util.function.Supplier;
 final class ProxyPages implements HttpPages {
 
   /// How long members may take to prove that they serve.
-  private static final long PATIENCE_SECONDS = 5;
+  private static final long TIMEOUT_SECONDS = 5;
 
   private static final ByteString KEY = ByteString.copyFromUtf8("health");
 
@@ -143,7 +143,7 @@ final class ProxyPages implements HttpPages {
     var answer = new CompletableFuture<S>();
     ClientCall<Q, S> call =
         channel.newCall(
-            method, CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_SECONDS, TimeUnit.SECONDS));
+            method, CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS));
     call.start(
         new ClientCall.Listener<>() {
           @Override

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 final class ReconnectPolicy {
 
   /// An election takes less; who has waited so long is told, and may know better where to ask.
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final long FIRST_PAUSE_MILLIS = 20;
   private static final long LONGEST_PAUSE_MILLIS = 500;
@@ -53,7 +53,7 @@ final class ReconnectPolicy {
       firstNanos = nowNanos;
       return FIRST_PAUSE_MILLIS;
     }
-    return nowNanos - firstNanos > PATIENCE_NANOS
+    return nowNanos - firstNanos > TIMEOUT_NANOS
         ? GIVE_UP
         : Math.min(FIRST_PAUSE_MILLIS << Math.min(inARow, 10), LONGEST_PAUSE_MILLIS);
   }

@@ -18,7 +18,7 @@ public sealed interface DiscoveryConfig {
   /// @param token under which they register; it also makes their ids
   /// @param endpoints members of that cluster; `https` means TLS
   record Registry(
-      String token, List<Url> endpoints, Patience patience, Tls tls, Credentials credentials)
+      String token, List<Url> endpoints, Timeouts timeouts, Tls tls, Credentials credentials)
       implements DiscoveryConfig {
     public Registry {
       endpoints = List.copyOf(endpoints);
@@ -31,7 +31,7 @@ public sealed interface DiscoveryConfig {
   record Dns(String domain, String suffix) implements DiscoveryConfig {}
 
   /// How long a running cluster is waited for. A zero keep-alive turns its ping off.
-  record Patience(
+  record Timeouts(
       Duration dial, Duration request, Duration keepAliveTime, Duration keepAliveTimeout) {}
 
   /// Files of the client's side of TLS; an empty path is none.

@@ -98,7 +98,7 @@ final class DiscoveryReader {
     return new DiscoveryConfig.Registry(
         token,
         endpoints.stream().map(text -> endpoint(text, secure)).toList(),
-        new DiscoveryConfig.Patience(
+        new DiscoveryConfig.Timeouts(
             settings.value(ClusteringFlags.DISCOVERY_DIAL_TIMEOUT),
             settings.value(ClusteringFlags.DISCOVERY_REQUEST_TIMEOUT),
             settings.value(ClusteringFlags.DISCOVERY_KEEPALIVE_TIME),

@@ -16,7 +16,7 @@ public final class HeapGrowth {
   private static final String PROPERTY = "kvorum.heap-growth";
 
   /// So many times its usual bound the heap may grow while large answers are under way.
-  private static final int PATIENCE = 8;
+  private static final int MAX_STEPS = 8;
 
   /// Looks after which a heap that has stayed large is collected again: what was alive may be gone.
   /// The wait doubles each time.
@@ -60,7 +60,7 @@ public final class HeapGrowth {
   public void look() {
     long underWay = answers.getAsLong();
     long rest = size.getAsLong() - underWay;
-    boolean grown = rest > (underWay < step ? bound : PATIENCE * bound);
+    boolean grown = rest > (underWay < step ? bound : MAX_STEPS * bound);
     if (grown || (rest > firstBound && underWay < step && ++looks >= wait)) {
       wait = grown ? FIRST_WAIT : Math.min(2 * wait, LONGEST_WAIT);
       looks = 0;

@@ -32,7 +32,7 @@ public final class Bootstrap {
   private final DataDirectory directory;
   private final Peers peers;
   private final UrlComparison comparison;
-  private final ClusterInquiry.Patience patience;
+  private final ClusterInquiry.Timeouts timeouts;
   private final Finder finder;
 
   Bootstrap(
@@ -40,13 +40,13 @@ public final class Bootstrap {
       DataDirectory directory,
       Peers peers,
       UrlComparison comparison,
-      ClusterInquiry.Patience patience,
+      ClusterInquiry.Timeouts timeouts,
       Finder finder) {
     this.config = config;
     this.directory = directory;
     this.peers = peers;
     this.comparison = comparison;
-    this.patience = patience;
+    this.timeouts = timeouts;
     this.finder = finder;
   }
 
@@ -56,7 +56,7 @@ public final class Bootstrap {
         directory,
         peers,
         UrlComparison.ofThisMachine(),
-        ClusterInquiry.Patience.USUAL,
+        ClusterInquiry.Timeouts.USUAL,
         Bootstrap::find);
   }
 
@@ -232,7 +232,7 @@ public final class Bootstrap {
   }
 
   private ClusterInquiry.Findings ask(InitialCluster cluster, ClusterInquiry.Purpose purpose) {
-    return new ClusterInquiry(peers, cluster, config.name(), purpose).make(patience);
+    return new ClusterInquiry(peers, cluster, config.name(), purpose).make(timeouts);
   }
 
   private static void requireUnstarted(

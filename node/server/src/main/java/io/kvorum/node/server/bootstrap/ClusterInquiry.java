@@ -43,9 +43,9 @@ final class ClusterInquiry {
   ///
   /// @param silence as long as nothing is known
   /// @param objections once the others agree
-  record Patience(Duration silence, Duration objections) {
+  record Timeouts(Duration silence, Duration objections) {
     /// Longer than a slow machine takes for its first call, and than one that lives takes for any.
-    static final Patience USUAL = new Patience(Duration.ofSeconds(10), Duration.ofSeconds(2));
+    static final Timeouts USUAL = new Timeouts(Duration.ofSeconds(10), Duration.ofSeconds(2));
   }
 
   /// What the answers are for.
@@ -71,12 +71,12 @@ final class ClusterInquiry {
     this.purpose = purpose;
   }
 
-  /// Asks until enough is known, or patience ends.
-  Findings make(Patience patience) {
+  /// Asks until enough is known, or the time is up.
+  Findings make(Timeouts timeouts) {
     others.forEach((name, urls) ->
         Thread.ofVirtual().name("ask-" + name).start(() -> ask(name, Bootstrap.uris(urls))));
     try {
-      listen(patience);
+      listen(timeouts);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StartFailure(ExitCode.FATAL, "interrupted while asking the peers", e);
@@ -99,7 +99,7 @@ final class ClusterInquiry {
     }
   }
 
-  private void listen(Patience patience) throws InterruptedException {
+  private void listen(Timeouts timeouts) throws InterruptedException {
     long begun = System.nanoTime();
     long limit = Long.MAX_VALUE;
     while (!hasEverybodySpoken()) {
@@ -109,10 +109,10 @@ final class ClusterInquiry {
       }
       latest.put(reply.name(), reply.answer());
       if (doOthersAgree()) {
-        limit = Math.min(limit, System.nanoTime() - begun + patience.objections().toNanos());
+        limit = Math.min(limit, System.nanoTime() - begun + timeouts.objections().toNanos());
       } else if (latest.size() == others.size()) {
-        // Not before everybody was asked once, however short the patience is.
-        limit = patience.silence().toNanos();
+        // Not before everybody was asked once, however short the timeout is.
+        limit = timeouts.silence().toNanos();
       }
     }
   }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// comes up after the member does.
 final class UrlComparison {
 
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
   /// Turns a host name into addresses.
@@ -27,17 +27,17 @@ final class UrlComparison {
   }
 
   private final Resolver resolver;
-  private final Duration patience;
+  private final Duration timeout;
   private String lastError = "none";
 
-  UrlComparison(Resolver resolver, Duration patience) {
+  UrlComparison(Resolver resolver, Duration timeout) {
     this.resolver = resolver;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   /// With the machine's resolver.
   static UrlComparison ofThisMachine() {
-    return new UrlComparison(host -> Arrays.asList(InetAddress.getAllByName(host)), PATIENCE);
+    return new UrlComparison(host -> Arrays.asList(InetAddress.getAllByName(host)), TIMEOUT);
   }
 
   /// Whether the URLs are the same, however they are written and in whatever order.
@@ -77,7 +77,7 @@ final class UrlComparison {
   }
 
   private List<InetAddress> resolvePatiently(String host) throws UnknownHostException {
-    long deadline = System.nanoTime() + patience.toNanos();
+    long deadline = System.nanoTime() + timeout.toNanos();
     while (true) {
       try {
         return resolver.resolve(host);

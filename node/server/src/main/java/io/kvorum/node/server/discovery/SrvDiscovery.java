@@ -28,13 +28,13 @@ public final class SrvDiscovery {
 
   /// How long name servers that say nothing, and names without an address, are asked again: DNS
   /// often comes up after the member does.
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
   private final Records records;
   private final Addresses addresses;
-  private final Duration patience;
+  private final Duration timeout;
 
   /// Asks for the records of a service in a domain.
   @FunctionalInterface
@@ -48,16 +48,16 @@ public final class SrvDiscovery {
     InetAddress[] of(String host) throws UnknownHostException;
   }
 
-  SrvDiscovery(Records records, Addresses addresses, Duration patience) {
+  SrvDiscovery(Records records, Addresses addresses, Duration timeout) {
     this.records = records;
     this.addresses = addresses;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   /// With the name servers of this machine.
   public static SrvDiscovery ofThisMachine() {
     SrvLookup records = SrvLookup.ofThisMachine();
-    return new SrvDiscovery(records::tcp, InetAddress::getAllByName, PATIENCE);
+    return new SrvDiscovery(records::tcp, InetAddress::getAllByName, TIMEOUT);
   }
 
   /// What the records came to.
@@ -74,7 +74,7 @@ public final class SrvDiscovery {
   ///
   /// @return as in `--initial-cluster`
   public String find(DiscoveryConfig.Dns place, DiscoveredMember self) {
-    long deadline = System.nanoTime() + patience.toNanos();
+    long deadline = System.nanoTime() + timeout.toNanos();
     while (true) {
       switch (look(place, self)) {
         case Outcome.Members(String cluster) -> {

@@ -22,7 +22,7 @@ public final class TokenDiscovery implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TokenDiscovery.class);
 
   /// How long a service that cannot be reached is asked again.
-  private static final Duration PATIENCE = Duration.ofMinutes(10);
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(32);
@@ -32,17 +32,17 @@ public final class TokenDiscovery implements AutoCloseable {
   /// What messages name.
   private final String where;
 
-  private final Duration patience;
+  private final Duration timeout;
 
-  TokenDiscovery(DiscoveryBackend keys, String where, Duration patience) {
+  TokenDiscovery(DiscoveryBackend keys, String where, Duration timeout) {
     this.keys = keys;
     this.where = where;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   /// Below a URL of API v2.
   public static TokenDiscovery at(DiscoveryConfig.Http place) {
-    return new TokenDiscovery(new V2Registry(place), place.url().toString(), PATIENCE);
+    return new TokenDiscovery(new V2Registry(place), place.url().toString(), TIMEOUT);
   }
 
   /// Below keys of API v3.
@@ -50,7 +50,7 @@ public final class TokenDiscovery implements AutoCloseable {
     return new TokenDiscovery(
         new V3Registry(place),
         V3Registry.prefix(place.token()) + " of " + Url.join(place.endpoints()),
-        PATIENCE);
+        TIMEOUT);
   }
 
   /// Registers this member and waits for the others.
@@ -155,7 +155,7 @@ public final class TokenDiscovery implements AutoCloseable {
 
   /// Asks again while the service can't be reached, in longer and longer pauses.
   private <T> T patiently(String what, Question<T> question) {
-    long deadline = System.nanoTime() + patience.toNanos();
+    long deadline = System.nanoTime() + timeout.toNanos();
     Duration pause = FIRST_PAUSE;
     while (true) {
       try {

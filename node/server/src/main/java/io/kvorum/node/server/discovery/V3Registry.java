@@ -90,17 +90,17 @@ final class V3Registry implements DiscoveryBackend {
   }
 
   private ManagedChannel channel(Url url, Optional<SslContext> tls) {
-    DiscoveryConfig.Patience patience = place.patience();
+    DiscoveryConfig.Timeouts timeouts = place.timeouts();
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(Hosts.target(url.host(), url.port()))
             .withOption(
                 ChannelOption.CONNECT_TIMEOUT_MILLIS,
-                Math.clamp(patience.dial().toMillis(), 1, Integer.MAX_VALUE))
+                Math.clamp(timeouts.dial().toMillis(), 1, Integer.MAX_VALUE))
             .disableRetry();
-    if (!patience.keepAliveTime().isZero()) {
+    if (!timeouts.keepAliveTime().isZero()) {
       builder
-          .keepAliveTime(patience.keepAliveTime().toNanos(), TimeUnit.NANOSECONDS)
-          .keepAliveTimeout(patience.keepAliveTimeout().toNanos(), TimeUnit.NANOSECONDS);
+          .keepAliveTime(timeouts.keepAliveTime().toNanos(), TimeUnit.NANOSECONDS)
+          .keepAliveTimeout(timeouts.keepAliveTimeout().toNanos(), TimeUnit.NANOSECONDS);
     }
     if (url.secure() && tls.isPresent()) {
       builder.negotiationType(NegotiationType.TLS).sslContext(tls.get());
@@ -284,7 +284,7 @@ final class V3Registry implements DiscoveryBackend {
     try {
       token =
           AuthGrpc.newBlockingStub(channel)
-              .withDeadlineAfter(place.patience().request())
+              .withDeadlineAfter(place.timeouts().request())
               .authenticate(request)
               .getToken();
     } catch (StatusRuntimeException failed) {
@@ -301,7 +301,7 @@ final class V3Registry implements DiscoveryBackend {
   }
 
   private KVGrpc.KVBlockingStub kv(Channel channel) {
-    return KVGrpc.newBlockingStub(channel).withDeadlineAfter(place.patience().request());
+    return KVGrpc.newBlockingStub(channel).withDeadlineAfter(place.timeouts().request());
   }
 
   private String members() {

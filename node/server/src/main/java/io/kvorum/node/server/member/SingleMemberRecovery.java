@@ -28,7 +28,7 @@ final class SingleMemberRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(SingleMemberRecovery.class);
 
   /// How long one other member is waited for.
-  private static final long PATIENCE_MILLIS = 2_000;
+  private static final long TIMEOUT_MILLIS = 2_000;
 
   /// Of the log, at a time.
   private static final long READ_BYTES = 8 << 20;
@@ -72,7 +72,7 @@ final class SingleMemberRecovery {
 
   private boolean answers(MemberRecord member) {
     return new GrpcClusterProbe()
-                .ask(PeerUrls.dialable(member.peerUrls()), config.peers().tls(), PATIENCE_MILLIS)
+                .ask(PeerUrls.dialable(member.peerUrls()), config.peers().tls(), TIMEOUT_MILLIS)
             instanceof Answer.Known known
         && known.view().clusterId() == config.identity().clusterId();
   }

@@ -28,12 +28,10 @@ final class PeerStream {
   private static final long LAST_PAUSE_MILLIS = 500;
 
   /// How long the other side may take to accept the stream before another connection is tried: this
-  /// one may hang where it leads to no member. The first TLS handshakes of a JVM take half a
-  /// second, and one that is given up only adds to the load. It grows, since a slow machine needs
-  /// longer.
-  private static final long FIRST_PATIENCE_MILLIS = 1_000;
+  /// one may hang where it leads to no member. It grows, since a slow machine needs longer.
+  private static final long FIRST_TIMEOUT_MILLIS = 500;
 
-  private static final long LAST_PATIENCE_MILLIS = 8_000;
+  private static final long LAST_TIMEOUT_MILLIS = 8_000;
 
   /// A parcel is closed at this size: what comes behind it should not wait long.
   private static final long PARCEL_BYTES = 1 << 20;
@@ -50,7 +48,7 @@ final class PeerStream {
   private @Nullable ManagedChannel channel;
   private @Nullable Attempt attempt;
   private long pauseMillis = FIRST_PAUSE_MILLIS;
-  private long patienceMillis = FIRST_PATIENCE_MILLIS;
+  private long patienceMillis = FIRST_TIMEOUT_MILLIS;
   private long queuedBytes;
   private boolean hurried;
   private boolean closed;
@@ -97,9 +95,9 @@ final class PeerStream {
   /// The member has called, perhaps from another address: an attempt that may hang at the old one
   /// is given up. Only once, for on a slow machine attempts do need their time.
   void hurry() {
-    if (!isOpen() && !hurried && patienceMillis > FIRST_PATIENCE_MILLIS) {
+    if (!isOpen() && !hurried && patienceMillis > FIRST_TIMEOUT_MILLIS) {
       hurried = true;
-      patienceMillis = FIRST_PATIENCE_MILLIS;
+      patienceMillis = FIRST_TIMEOUT_MILLIS;
       discardChannel();
     }
     pauseMillis = FIRST_PAUSE_MILLIS;
@@ -127,7 +125,7 @@ final class PeerStream {
 
   private void giveUp(Attempt begun) {
     if (attempt == begun && begun.welcome == null) {
-      patienceMillis = Math.min(2 * patienceMillis, LAST_PATIENCE_MILLIS);
+      patienceMillis = Math.min(2 * patienceMillis, LAST_TIMEOUT_MILLIS);
       discardChannel();
     }
   }
@@ -261,7 +259,7 @@ final class PeerStream {
         welcome = message;
         hurried = false;
         pauseMillis = FIRST_PAUSE_MILLIS;
-        patienceMillis = FIRST_PATIENCE_MILLIS;
+        patienceMillis = FIRST_TIMEOUT_MILLIS;
         owner.opened();
       }
     }

@@ -100,7 +100,7 @@ final class BootstrapGoldenTest {
                       directory,
                       new Peers(),
                       new UrlComparison(Scene::resolve, Duration.ZERO),
-                      new ClusterInquiry.Patience(Duration.ZERO, Duration.ZERO),
+                      new ClusterInquiry.Timeouts(Duration.ZERO, Duration.ZERO),
                       (_, self) -> "found=http://10.9.9.9:2380," + self.value())
                   .decide());
         }

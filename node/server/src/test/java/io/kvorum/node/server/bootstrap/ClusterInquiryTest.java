@@ -3,7 +3,7 @@ package io.kvorum.node.server.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.server.bootstrap.ClusterInquiry.Findings;
-import io.kvorum.node.server.bootstrap.ClusterInquiry.Patience;
+import io.kvorum.node.server.bootstrap.ClusterInquiry.Timeouts;
 import io.kvorum.node.server.bootstrap.ClusterInquiry.Purpose;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.peer.ClusterProbe.Answer;
@@ -30,13 +30,13 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// Members that ask each other before they run. Patience is a day in all of these: who needed it
+/// Members that ask each other before they run. Timeouts is a day in all of these: who needed it
 /// would not come to an end.
 @Timeout(600)
 final class ClusterInquiryTest {
   private static final int PORT = 2380;
   private static final Duration BOUND = Duration.ofMinutes(2);
-  private static final Patience ENDLESS = new Patience(Duration.ofDays(1), Duration.ofMillis(100));
+  private static final Timeouts ENDLESS = new Timeouts(Duration.ofDays(1), Duration.ofMillis(100));
   private static final Purpose FOUND = new Purpose.Found(7);
   private static final Answer KNOWN =
       new Answer.Known(
@@ -95,7 +95,7 @@ final class ClusterInquiryTest {
             return KNOWN;
           }
         };
-    var slow = new Patience(Duration.ofDays(1), BOUND);
+    var slow = new Timeouts(Duration.ofDays(1), BOUND);
     assertThat(
             new ClusterInquiry(
                     peers, cluster("http://a:2380", "http://b:2380", "http://c:2380"), "a", FOUND)
