@@ -1,22 +1,18 @@
 package io.kvorum.node.net.tls;
 
+import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
-import javax.security.auth.x500.X500Principal;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
-import java.security.cert.Certificate;
-import java.security.cert.X509Certificate;
-import java.util.Arrays;
-import java.util.List;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
+import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
-/// The common name (CN) in a certificate. If the subject has several, the last one counts, as in etcd:
-/// a certificate must name the same user in both.
+/// The common name (CN) in a certificate. If the subject has several, the last one counts, as in
+/// etcd: a certificate must name the same user in both.
 public final class CommonName {
 
   private CommonName() {}

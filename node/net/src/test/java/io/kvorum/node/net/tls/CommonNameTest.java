@@ -23,7 +23,8 @@ final class CommonNameTest {
     for (char first : alphabet.toCharArray()) {
       for (char second : alphabet.toCharArray()) {
         String pair = new String(new char[] {first, second});
-        for (String name : new String[] {pair, pair + "root", "root" + pair, "x" + pair + "CN=root"}) {
+        for (String name :
+            new String[] {pair, pair + "root", "root" + pair, "x" + pair + "CN=root"}) {
           assertThat(last(new DERUTF8String(name))).isEqualTo(name);
         }
       }

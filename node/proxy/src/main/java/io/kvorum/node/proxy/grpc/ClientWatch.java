@@ -178,8 +178,8 @@ final class ClientWatch {
     return Math.min(through, newest) + 1;
   }
 
-  /// Whether what lies between it and the newest revision is little enough for a shared watch, which reads
-  /// as fast as it can.
+  /// Whether what lies between it and the newest revision is little enough for a shared watch,
+  /// which reads as fast as it can.
   boolean isNearlyCurrent(long gap) {
     return newest - through <= gap;
   }

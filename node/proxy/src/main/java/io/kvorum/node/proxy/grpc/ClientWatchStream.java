@@ -160,7 +160,8 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
       return;
     }
     for (ClientWatch watch : List.copyOf(lagging)) {
-      if (watch.place() instanceof Place.Shared(SharedWatch sharedWatch) && sharedWatch.catchUp(watch)) {
+      if (watch.place() instanceof Place.Shared(SharedWatch sharedWatch)
+          && sharedWatch.catchUp(watch)) {
         break;
       }
       lagging.remove(watch);
@@ -437,7 +438,8 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     progress.disturb();
   }
 
-  /// A shared watch lets a watch go whose client has not taken what it told: it waits for its client.
+  /// A shared watch lets a watch go whose client has not taken what it told: it waits for its
+  /// client.
   void leaves(ClientWatch watch) {
     if (watch.isAmidFragments()) {
       // A member may part the revision differently when it is asked again.

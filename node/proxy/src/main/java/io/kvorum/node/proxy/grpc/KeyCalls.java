@@ -1,11 +1,5 @@
 package io.kvorum.node.proxy.grpc;
 
-import io.kvorum.node.runtime.rpc.Methods;
-import java.util.Map;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Objects;
-import java.util.function.Supplier;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -15,31 +9,25 @@ import com.google.protobuf.WireFormat;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.kvorum.node.proto.election.ElectionGrpc;
-import io.kvorum.node.proto.etcd.CompactionRequest;
-import io.kvorum.node.proto.etcd.CompactionResponse;
-import io.kvorum.node.proto.etcd.DeleteRangeRequest;
-import io.kvorum.node.proto.etcd.DeleteRangeResponse;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
-import io.kvorum.node.proto.etcd.LeaseRevokeRequest;
-import io.kvorum.node.proto.etcd.LeaseRevokeResponse;
-import io.kvorum.node.proto.etcd.LeaseTimeToLiveRequest;
-import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
-import io.kvorum.node.proto.etcd.PutRequest;
-import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
-import io.kvorum.node.proto.etcd.RangeStreamResponse;
 import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.proto.lock.LockGrpc;
+import io.kvorum.node.runtime.rpc.Methods;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.Set;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -252,7 +240,8 @@ final class KeyCalls {
       RawMessage seen =
           namespace.isEmpty()
               ? raw
-              : RawMessage.of(namespace.stripped(RangeResponse.parseFrom(raw.bytes())).toByteArray());
+              : RawMessage.of(
+                  namespace.stripped(RangeResponse.parseFrom(raw.bytes())).toByteArray());
       if (key != null && RangeCache.mayBeKept(seen)) {
         cache.keep(key, seen, header(seen).getRevision(), asked);
       }

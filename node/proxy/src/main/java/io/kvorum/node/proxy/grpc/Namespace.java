@@ -1,10 +1,9 @@
 package io.kvorum.node.proxy.grpc;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.node.proto.election.CampaignResponse;
 import io.kvorum.node.proto.election.LeaderKey;
 import io.kvorum.node.proto.election.LeaderResponse;
-import io.kvorum.node.proto.etcd.RangeStreamResponse;
-import com.google.protobuf.ByteString;
 import io.kvorum.node.proto.etcd.Compare;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.DeleteRangeResponse;
@@ -13,6 +12,7 @@ import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
+import io.kvorum.node.proto.etcd.RangeStreamResponse;
 import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.etcd.ResponseOp;
 import io.kvorum.node.proto.etcd.TxnRequest;
@@ -204,10 +204,7 @@ record Namespace(ByteString prefix) {
   // ---- Locks and elections
 
   LeaderKey in(LeaderKey leader) {
-    return leader.toBuilder()
-        .setName(name(leader.getName()))
-        .setKey(key(leader.getKey()))
-        .build();
+    return leader.toBuilder().setName(name(leader.getName())).setKey(key(leader.getKey())).build();
   }
 
   CampaignResponse stripped(CampaignResponse answer) {
@@ -226,9 +223,7 @@ record Namespace(ByteString prefix) {
   LeaderResponse stripped(LeaderResponse answer) {
     KeyValue pair = answer.getKv();
     return answer.hasKv()
-        ? answer.toBuilder()
-            .setKv(pair.toBuilder().setKey(stripped(pair.getKey())))
-            .build()
+        ? answer.toBuilder().setKv(pair.toBuilder().setKey(stripped(pair.getKey()))).build()
         : answer;
   }
 }

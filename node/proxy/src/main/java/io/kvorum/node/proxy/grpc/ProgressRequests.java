@@ -1,23 +1,6 @@
 package io.kvorum.node.proxy.grpc;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.Status;
 import io.kvorum.node.proto.etcd.ResponseHeader;
-import io.kvorum.node.proto.etcd.WatchCreateRequest;
-import io.kvorum.node.proto.etcd.WatchRequest;
-import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.proxy.grpc.ClientWatch.Place;
-import io.kvorum.node.proxy.grpc.MemberWatchStream.Heard;
-import io.kvorum.node.proxy.grpc.MemberWatchStream.MemberWatch;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// Answers a client's progress requests for a whole [ClientWatchStream].
@@ -31,102 +14,102 @@ final class ProgressRequests {
 
   private final ClientWatchStream stream;
 
-    private int owed;
-    private boolean asking;
-    private boolean disturbed;
-    private boolean ownAwaited;
-    private boolean sharedAwaited;
-    private @Nullable ResponseHeader lowest;
+  private int owed;
+  private boolean asking;
+  private boolean disturbed;
+  private boolean ownAwaited;
+  private boolean sharedAwaited;
+  private @Nullable ResponseHeader lowest;
 
-    ProgressRequests(ClientWatchStream stream) {
- this.stream = stream;
-}
+  ProgressRequests(ClientWatchStream stream) {
+    this.stream = stream;
+  }
 
-    void ask() {
-      owed = Math.min(owed + 1, MAX_PROGRESS_OWED);
-      if (asking) {
-        repeat();
-      } else {
-        goOn();
-      }
+  void ask() {
+    owed = Math.min(owed + 1, MAX_PROGRESS_OWED);
+    if (asking) {
+      repeat();
+    } else {
+      goOn();
     }
+  }
 
-    /// What a member was asked may have been passed over: it says nothing while it is behind.
-    private void repeat() {
-      if (ownAwaited) {
-        stream.askOwnStreamAgain();
-      }
-      if (sharedAwaited) {
-        stream.askShared();
-      }
+  /// What a member was asked may have been passed over: it says nothing while it is behind.
+  private void repeat() {
+    if (ownAwaited) {
+      stream.askOwnStreamAgain();
     }
-
-    boolean needsOwnStream() {
-      return ownAwaited;
+    if (sharedAwaited) {
+      stream.askShared();
     }
+  }
 
-    /// A watch has moved: what is known of own stream and shared watches may not hold for it.
-    void disturb() {
-      disturbed = true;
+  boolean needsOwnStream() {
+    return ownAwaited;
+  }
+
+  /// A watch has moved: what is known of own stream and shared watches may not hold for it.
+  void disturb() {
+    disturbed = true;
+  }
+
+  /// Something has come that may have been in the way of asking.
+  void maybeGoOn() {
+    if (!asking) {
+      goOn();
     }
+  }
 
-    /// Something has come that may have been in the way of asking.
-    void maybeGoOn() {
-      if (!asking) {
-        goOn();
-      }
+  /// Asks, unless watches are on their way. What the own stream says while a watch is being opened
+  /// there may be from before it, and does not hold for it.
+  void goOn() {
+    asking = false;
+    ownAwaited = false;
+    sharedAwaited = false;
+    if (owed == 0 || !stream.isSettled()) {
+      return;
     }
+    asking = true;
+    disturbed = false;
+    lowest = null;
+    sharedAwaited = stream.usesShared();
+    ownAwaited = !sharedAwaited || stream.usesOwnStream();
+    if (sharedAwaited) {
+      stream.askShared();
+    }
+    if (ownAwaited) {
+      stream.askOwnStream();
+    }
+  }
 
-    /// Asks, unless watches are on their way. What the own stream says while a watch is being opened
-    /// there may be from before it, and does not hold for it.
-    void goOn() {
-      asking = false;
+  void ownReached(ResponseHeader reached) {
+    if (ownAwaited) {
       ownAwaited = false;
+      reached(reached);
+    }
+  }
+
+  void sharedReached(ResponseHeader reached) {
+    if (sharedAwaited) {
       sharedAwaited = false;
-      if (owed == 0 || !stream.isSettled()) {
-        return;
-      }
-      asking = true;
-      disturbed = false;
-      lowest = null;
-      sharedAwaited = stream.usesShared();
-      ownAwaited = !sharedAwaited || stream.usesOwnStream();
-      if (sharedAwaited) {
-        stream.askShared();
-      }
-      if (ownAwaited) {
-        stream.askOwnStream();
-      }
+      reached(reached);
     }
+  }
 
-    void ownReached(ResponseHeader reached) {
-      if (ownAwaited) {
-        ownAwaited = false;
-        reached(reached);
-      }
+  private void reached(ResponseHeader reached) {
+    if (lowest == null || reached.getRevision() < lowest.getRevision()) {
+      lowest = reached;
     }
-
-    void sharedReached(ResponseHeader reached) {
-      if (sharedAwaited) {
-        sharedAwaited = false;
-        reached(reached);
-      }
+    if (ownAwaited || sharedAwaited) {
+      return;
     }
-
-    private void reached(ResponseHeader reached) {
-      if (lowest == null || reached.getRevision() < lowest.getRevision()) {
-        lowest = reached;
-      }
-      if (ownAwaited || sharedAwaited) {
-        return;
-      }
-      asking = false;
-      if (disturbed || stream.isLagging()) {
-        goOn();
-        return;
-      }
-      for (; owed > 0; owed--) {
-        stream.sendProgress(lowest);
-      }
+    asking = false;
+    if (disturbed || stream.isLagging()) {
+      goOn();
+      return;
     }
+    for (; owed > 0; owed--) {
+      stream.sendProgress(lowest);
+    }
+  }
 }

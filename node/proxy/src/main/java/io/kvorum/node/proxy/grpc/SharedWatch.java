@@ -224,7 +224,8 @@ final class SharedWatch implements Heard {
   }
 
   private boolean isHere(ClientWatch watch) {
-    return watch.place() instanceof Place.Shared(SharedWatch sharedWatch) && sharedWatch.equals(this);
+    return watch.place() instanceof Place.Shared(SharedWatch sharedWatch)
+        && sharedWatch.equals(this);
   }
 
   /// Tells a watch what it has not had yet; false when its client does not take it.

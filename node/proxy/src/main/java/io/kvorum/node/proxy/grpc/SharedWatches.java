@@ -12,8 +12,8 @@ final class SharedWatches {
   static final Status LOST =
       Status.UNAVAILABLE.withDescription("the member that was watched on is lost");
 
-  /// A shared watch may begin so many revisions back. It reads what comes at once, so this bounds what it
-  /// can bring that nobody has room for.
+  /// A shared watch may begin so many revisions back. It reads what comes at once, so this bounds
+  /// what it can bring that nobody has room for.
   private static final long MAX_GAP = 1_000;
 
   /// What is kept for lagging watches, of all shared watches together.
@@ -32,8 +32,8 @@ final class SharedWatches {
     return means;
   }
 
-  /// Has a watch share the shared watch of its kind if it can, now or later. Without such a shared watch it opens
-  /// one, unless it is far behind.
+  /// Has a watch share the shared watch of its kind if it can, now or later. Without such a shared
+  /// watch it opens one, unless it is far behind.
   void share(ClientWatch watch) {
     if (watch.isAlone()) {
       return;

@@ -27,16 +27,16 @@ final class Http2Pages extends Http2FrameListenerDecorator {
 
   private final HttpPages pages;
   private final GrpcHttp2ConnectionHandler handler;
-  private final OpenExchanges exchanges;
+  private final OpenExchanges open;
 
   /// Requests that are not answered to their end. Bounded by the number of concurrent streams.
   private final Map<Integer, Http2Exchange> exchanges = new HashMap<>();
 
-  private Http2Pages(HttpPages pages, GrpcHttp2ConnectionHandler handler, OpenExchanges exchanges) {
+  private Http2Pages(HttpPages pages, GrpcHttp2ConnectionHandler handler, OpenExchanges open) {
     super(handler.decoder().frameListener());
     this.pages = pages;
     this.handler = handler;
-    this.exchanges = exchanges;
+    this.open = open;
     handler
         .connection()
         .addListener(
@@ -51,8 +51,8 @@ final class Http2Pages extends Http2FrameListenerDecorator {
             });
   }
 
-  static void install(GrpcHttp2ConnectionHandler handler, HttpPages pages, OpenExchanges exchanges) {
-    Http2FrameListener listener = new Http2Pages(pages, handler, exchanges);
+  static void install(GrpcHttp2ConnectionHandler handler, HttpPages pages, OpenExchanges open) {
+    Http2FrameListener listener = new Http2Pages(pages, handler, open);
     handler.decoder().frameListener(listener);
   }
 
@@ -125,7 +125,7 @@ final class Http2Pages extends Http2FrameListenerDecorator {
       return;
     }
     String method = text(headers.method());
-    var exchange = new Http2Exchange(ctx, handler, exchanges, streamId, method.equals("HEAD"));
+    var exchange = new Http2Exchange(ctx, handler, open, streamId, method.equals("HEAD"));
     exchanges.put(streamId, exchange);
     begin(exchange, method, text(headers.path()), headers(headers), RemoteClient.of(ctx));
     if (endStream) {

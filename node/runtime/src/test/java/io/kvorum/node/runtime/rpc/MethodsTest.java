@@ -3,9 +3,9 @@ package io.kvorum.node.runtime.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.health.v1.HealthProto;
+import io.kvorum.node.proto.election.ElectionProto;
 import io.kvorum.node.proto.etcd.EtcdProto;
 import io.kvorum.node.proto.lock.LockProto;
-import io.kvorum.node.proto.election.ElectionProto;
 import io.kvorum.node.runtime.rpc.Methods.Callers;
 import io.kvorum.node.runtime.rpc.Methods.Method;
 import java.util.List;

@@ -1,8 +1,5 @@
 package io.kvorum.node.server.api;
 
-import io.kvorum.node.runtime.rpc.Methods;
-import io.kvorum.node.runtime.rpc.ApiError;
-
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -13,7 +10,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.kvorum.node.runtime.rpc.ApiError;
-import java.util.Set;
+import io.kvorum.node.runtime.rpc.Methods;
 
 /// Rejects a call before its handler runs if a learner does not serve the method, if the client
 /// requires a leader and there is none, or if the client's API version is not UTF-8.

@@ -1,6 +1,5 @@
 package io.kvorum.node.server.auth;
 
-import io.kvorum.node.runtime.rpc.Methods;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
@@ -10,11 +9,10 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.kvorum.node.core.kv.Access;
-import io.kvorum.node.core.kv.Accounts;
-import io.kvorum.node.core.kv.AuthRefusal;
 import io.kvorum.node.core.kv.Identity;
 import io.kvorum.node.net.tls.CommonName;
 import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.runtime.rpc.Methods;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.stage.StateWaiters;
@@ -23,7 +21,6 @@ import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Identifies the caller for the handler, and enforces who may call each method according to

@@ -3,17 +3,13 @@ package io.kvorum.node.server.auth;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.Invariant;
 import io.kvorum.node.core.kv.Access;
-import io.kvorum.node.core.kv.Accounts;
 import io.kvorum.node.core.kv.AuthCommand;
-import io.kvorum.node.core.kv.AuthRefusal;
 import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Identity;
 import io.kvorum.node.core.kv.Outcome;
 import io.kvorum.node.core.kv.Permission;
 import io.kvorum.node.core.kv.Role;
 import io.kvorum.node.core.kv.User;
 import io.kvorum.node.core.replica.Answer;
-import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.etcd.AuthDisableRequest;
 import io.kvorum.node.proto.etcd.AuthDisableResponse;
 import io.kvorum.node.proto.etcd.AuthEnableRequest;
@@ -50,17 +46,13 @@ import io.kvorum.node.proto.etcd.AuthUserRevokeRoleResponse;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
 import io.kvorum.node.proto.etcd.AuthenticateResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
-import io.kvorum.node.runtime.logging.RefusalLog;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Admission;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.api.ResponseWriter;
 import io.kvorum.node.server.api.UnaryCall;
-import java.net.SocketAddress;
-import java.util.Optional;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// The Auth service: users, roles and permissions.
 final class AuthService extends AuthGrpc.AuthImplBase {
@@ -240,43 +232,69 @@ final class AuthService extends AuthGrpc.AuthImplBase {
 
   @Override
   public void authStatus(AuthStatusRequest request, StreamObserver<AuthStatusResponse> client) {
-    new AccountsRead<>(backend, client, (accounts, header) -> AuthStatusResponse.newBuilder()
-            .setHeader(header)
-            .setEnabled(accounts.enabled())
-            .setAuthRevision(accounts.revision())
-            .build()).start();
+    new AccountsRead<>(
+            backend,
+            client,
+            (accounts, header) ->
+                AuthStatusResponse.newBuilder()
+                    .setHeader(header)
+                    .setEnabled(accounts.enabled())
+                    .setAuthRevision(accounts.revision())
+                    .build())
+        .start();
   }
 
   @Override
   public void userGet(AuthUserGetRequest request, StreamObserver<AuthUserGetResponse> client) {
-    new AccountsRead<>(backend, client, (identity, _) -> identity.user().equals(request.getName()), accounts -> accounts.user(request.getName()).isEmpty() ? ApiError.USER_NOT_FOUND : null, (accounts, header) -> {
-var response = AuthUserGetResponse.newBuilder().setHeader(header);
-        accounts.user(request.getName()).ifPresent(user -> response.addAllRoles(user.roles()));
-        return response.build();
-}).start();
+    new AccountsRead<>(
+            backend,
+            client,
+            (identity, _) -> identity.user().equals(request.getName()),
+            accounts -> accounts.user(request.getName()).isEmpty() ? ApiError.USER_NOT_FOUND : null,
+            (accounts, header) -> {
+              var response = AuthUserGetResponse.newBuilder().setHeader(header);
+              accounts
+                  .user(request.getName())
+                  .ifPresent(user -> response.addAllRoles(user.roles()));
+              return response.build();
+            })
+        .start();
   }
 
   @Override
   public void userList(AuthUserListRequest request, StreamObserver<AuthUserListResponse> client) {
-    new AccountsRead<>(backend, client, (accounts, header) -> AuthUserListResponse.newBuilder()
-            .setHeader(header)
-            .addAllUsers(accounts.users().stream().map(User::name).toList())
-            .build()).start();
+    new AccountsRead<>(
+            backend,
+            client,
+            (accounts, header) ->
+                AuthUserListResponse.newBuilder()
+                    .setHeader(header)
+                    .addAllUsers(accounts.users().stream().map(User::name).toList())
+                    .build())
+        .start();
   }
 
   @Override
   public void roleGet(AuthRoleGetRequest request, StreamObserver<AuthRoleGetResponse> client) {
-    new AccountsRead<>(backend, client, (identity, accounts) -> accounts
-            .user(identity.user())
-            .filter(user -> user.roles().contains(request.getRole()))
-            .isPresent(), accounts -> accounts.role(request.getRole()).isEmpty() ? ApiError.ROLE_NOT_FOUND : null, (accounts, header) -> {
-var response = AuthRoleGetResponse.newBuilder().setHeader(header);
-        accounts
-            .role(request.getRole())
-            .ifPresent(role ->
-                role.permissions().forEach(permission -> response.addPerm(written(permission))));
-        return response.build();
-}).start();
+    new AccountsRead<>(
+            backend,
+            client,
+            (identity, accounts) ->
+                accounts
+                    .user(identity.user())
+                    .filter(user -> user.roles().contains(request.getRole()))
+                    .isPresent(),
+            accounts -> accounts.role(request.getRole()).isEmpty() ? ApiError.ROLE_NOT_FOUND : null,
+            (accounts, header) -> {
+              var response = AuthRoleGetResponse.newBuilder().setHeader(header);
+              accounts
+                  .role(request.getRole())
+                  .ifPresent(role ->
+                      role.permissions()
+                          .forEach(permission -> response.addPerm(written(permission))));
+              return response.build();
+            })
+        .start();
   }
 
   private static io.kvorum.node.proto.auth.Permission written(Permission permission) {
@@ -294,10 +312,15 @@ var response = AuthRoleGetResponse.newBuilder().setHeader(header);
 
   @Override
   public void roleList(AuthRoleListRequest request, StreamObserver<AuthRoleListResponse> client) {
-    new AccountsRead<>(backend, client, (accounts, header) -> AuthRoleListResponse.newBuilder()
-            .setHeader(header)
-            .addAllRoles(accounts.roles().stream().map(Role::name).toList())
-            .build()).start();
+    new AccountsRead<>(
+            backend,
+            client,
+            (accounts, header) ->
+                AuthRoleListResponse.newBuilder()
+                    .setHeader(header)
+                    .addAllRoles(accounts.roles().stream().map(Role::name).toList())
+                    .build())
+        .start();
   }
 
   // ---- Signing in

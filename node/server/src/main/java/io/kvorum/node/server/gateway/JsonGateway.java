@@ -61,7 +61,8 @@ public final class JsonGateway {
     return method == null || !call.method().equals("POST") ? null : handlerFactory(method, call);
   }
 
-  private <Q, S> HttpPages.HandlerFactory handlerFactory(ServerMethodDefinition<Q, S> method, HttpCall call) {
+  private <Q, S> HttpPages.HandlerFactory handlerFactory(
+      ServerMethodDefinition<Q, S> method, HttpCall call) {
     GrpcTimeout timeout = GrpcTimeout.of(call.header("grpc-timeout"));
     return reply -> {
       Metadata metadata = metadata(call);

@@ -2,7 +2,6 @@ package io.kvorum.node.server.gateway;
 
 import io.kvorum.node.runtime.rpc.Methods;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

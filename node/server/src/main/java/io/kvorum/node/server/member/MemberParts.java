@@ -1,13 +1,5 @@
 package io.kvorum.node.server.member;
 
-import java.util.function.Consumer;
-import io.kvorum.node.server.config.MemberConfig;
-import io.kvorum.node.server.front.ClientFront;
-import io.kvorum.node.server.stage.MemberEvents;
-import io.kvorum.node.server.status.LocalStatus;
-
-import io.kvorum.node.runtime.config.NodeConfig;
-
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -17,11 +9,9 @@ import io.kvorum.node.core.kv.Kv;
 import io.kvorum.node.core.kv.View;
 import io.kvorum.node.core.lease.LeaseSettings;
 import io.kvorum.node.core.lease.Lessor;
-import io.kvorum.node.core.raft.Leadership;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Raft;
 import io.kvorum.node.core.raft.RaftConfig;
-import io.kvorum.node.core.raft.RoleName;
 import io.kvorum.node.core.raft.Snapshot;
 import io.kvorum.node.core.replica.ApplyWork;
 import io.kvorum.node.core.replica.Cluster;
@@ -33,44 +23,43 @@ import io.kvorum.node.core.replica.ReplicaEvents;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.core.replica.SnapshotOffer;
 import io.kvorum.node.core.replica.Stages;
-import io.kvorum.node.server.config.MemberConfig.Founding;
-import io.kvorum.node.server.config.MemberConfig.NamedMember;
-import io.kvorum.node.server.stage.MemberEvents.StopReason;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.config.Version;
+import io.kvorum.node.runtime.limits.HeapGrowth;
 import io.kvorum.node.server.api.Admission;
-import io.kvorum.node.server.api.PreconditionInterceptor;
 import io.kvorum.node.server.api.ClusterService;
-import io.kvorum.node.server.maintenance.Defragmentation;
 import io.kvorum.node.server.api.KvService;
-import io.kvorum.node.server.maintenance.MaintenanceService;
 import io.kvorum.node.server.api.OpenStreams;
-import io.kvorum.node.server.maintenance.VersionTrailer;
+import io.kvorum.node.server.api.PreconditionInterceptor;
 import io.kvorum.node.server.auth.Authentication;
 import io.kvorum.node.server.auth.OpenPeerPortWarning;
 import io.kvorum.node.server.comparison.StateComparison;
 import io.kvorum.node.server.comparison.StateHashes;
-import io.kvorum.node.runtime.config.Version;
-import io.kvorum.node.server.lease.LeaseRequests;
-import io.kvorum.node.server.lease.LeaseDriver;
+import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.server.front.ClientFront;
 import io.kvorum.node.server.lease.LeaseObserver;
+import io.kvorum.node.server.lease.LeaseRequests;
 import io.kvorum.node.server.lease.LeaseService;
-import io.kvorum.node.runtime.limits.HeapGrowth;
 import io.kvorum.node.server.lock.ConcurrencyServices;
+import io.kvorum.node.server.maintenance.Defragmentation;
+import io.kvorum.node.server.maintenance.MaintenanceService;
+import io.kvorum.node.server.maintenance.VersionTrailer;
 import io.kvorum.node.server.peer.PeerNetwork;
 import io.kvorum.node.server.peer.PeerPort;
 import io.kvorum.node.server.snapshot.SnapshotFetch;
 import io.kvorum.node.server.snapshot.SnapshotSender;
 import io.kvorum.node.server.snapshot.StateHolder;
-import io.kvorum.node.server.stage.RaftStage;
 import io.kvorum.node.server.stage.ApplyStage;
 import io.kvorum.node.server.stage.CompactionStage;
-import io.kvorum.node.server.stage.LogStage;
-import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.stage.LatestView;
-import io.kvorum.node.storage.rocksdb.RocksStore;
-import io.kvorum.node.storage.rocksdb.StoreSettings;
+import io.kvorum.node.server.stage.LogStage;
+import io.kvorum.node.server.stage.MemberEvents;
+import io.kvorum.node.server.stage.RaftStage;
+import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.v2.V2Api;
 import io.kvorum.node.server.watch.WatchHub;
 import io.kvorum.node.server.watch.WatchService;
+import io.kvorum.node.storage.rocksdb.StoreSettings;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -83,16 +72,14 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// The wiring of a member: creates its parts and connects them. [RunningMember] starts and stops
 /// them.
 ///
-/// Threads: the Raft loop (which also carries the peer connections), the log stage, the apply stage,
-/// compaction, the watch hub and its reader, two slow readers, and the log trimmer. Client
+/// Threads: the Raft loop (which also carries the peer connections), the log stage, the apply
+/// stage, compaction, the watch hub and its reader, two slow readers, and the log trimmer. Client
 /// connections run on the event loops of the client ports.
 final class MemberParts {
 
@@ -160,7 +147,8 @@ final class MemberParts {
     NodeConfig.Timing timing = config.timing();
     raftStage = new RaftStage(port.loops().next(), timing.tickMillis(), failed);
     long heapBytes = Runtime.getRuntime().maxMemory();
-    stateHolder = new StateHolder(config.folders().state(), StoreSettings.beside(heapBytes), failed::accept);
+    stateHolder =
+        new StateHolder(config.folders().state(), StoreSettings.beside(heapBytes), failed::accept);
     recovered = recover(config, stateHolder);
     views = new LatestView(stateHolder.current().kv().view());
     slowReaders = slowReaders();
@@ -171,7 +159,13 @@ final class MemberParts {
         new MemberBackend(
             config,
             new MemberBackend.Parts(
-                raftStage, views, stateHolder, ids, slowReaders, this::cluster, this::appliedIndex));
+                raftStage,
+                views,
+                stateHolder,
+                ids,
+                slowReaders,
+                this::cluster,
+                this::appliedIndex));
     long fragmentBytes = config.limits().maxRequestBytes() + (long) FRAGMENT_OVERHEAD_BYTES;
     hub =
         new WatchHub(
@@ -195,7 +189,8 @@ final class MemberParts {
               view,
               System.nanoTime());
     }
-    snapshotSender = new SnapshotSender(stateHolder, config.folders().received(), backend.counters());
+    snapshotSender =
+        new SnapshotSender(stateHolder, config.folders().received(), backend.counters());
     network =
         new PeerNetwork(
             config,
@@ -456,7 +451,6 @@ final class MemberParts {
   long appliedIndex() {
     return apply.appliedIndex();
   }
-
 
   /// Closes the parts. A graceful close flushes the state, so that the next start replays less.
   void close(boolean graceful) {

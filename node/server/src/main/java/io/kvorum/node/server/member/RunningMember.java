@@ -1,92 +1,31 @@
 package io.kvorum.node.server.member;
 
-import io.grpc.BindableService;
-import io.grpc.ServerInterceptors;
-import io.grpc.ServerServiceDefinition;
-import io.grpc.protobuf.services.HealthStatusManager;
-import io.kvorum.node.core.kv.Compaction;
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.View;
-import io.kvorum.node.core.lease.LeaseSettings;
-import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.core.raft.Leadership;
 import io.kvorum.node.core.raft.MemberId;
-import io.kvorum.node.core.raft.Raft;
-import io.kvorum.node.core.raft.RaftConfig;
 import io.kvorum.node.core.raft.RoleName;
-import io.kvorum.node.core.raft.Snapshot;
-import io.kvorum.node.core.replica.ApplyWork;
 import io.kvorum.node.core.replica.Cluster;
-import io.kvorum.node.core.replica.LogWork;
-import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.core.replica.Replica;
-import io.kvorum.node.core.replica.ReplicaConfig;
 import io.kvorum.node.core.replica.ReplicaEvents;
-import io.kvorum.node.core.replica.RequestIds;
-import io.kvorum.node.core.replica.SnapshotOffer;
-import io.kvorum.node.core.replica.Stages;
-import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.runtime.config.Version;
-import io.kvorum.node.runtime.limits.HeapGrowth;
-import io.kvorum.node.server.api.Admission;
-import io.kvorum.node.server.api.ClusterService;
-import io.kvorum.node.server.api.KvService;
-import io.kvorum.node.server.api.OpenStreams;
-import io.kvorum.node.server.api.PreconditionInterceptor;
-import io.kvorum.node.server.auth.Authentication;
-import io.kvorum.node.server.auth.OpenPeerPortWarning;
-import io.kvorum.node.server.comparison.StateComparison;
-import io.kvorum.node.server.comparison.StateHashes;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.Founding;
 import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import io.kvorum.node.server.front.ClientFront;
 import io.kvorum.node.server.lease.LeaseDriver;
-import io.kvorum.node.server.lease.LeaseObserver;
-import io.kvorum.node.server.lease.LeaseRequests;
-import io.kvorum.node.server.lease.LeaseService;
-import io.kvorum.node.server.lock.ConcurrencyServices;
-import io.kvorum.node.server.maintenance.Defragmentation;
-import io.kvorum.node.server.maintenance.MaintenanceService;
-import io.kvorum.node.server.maintenance.VersionTrailer;
-import io.kvorum.node.server.peer.PeerNetwork;
 import io.kvorum.node.server.peer.PeerPort;
-import io.kvorum.node.server.snapshot.SnapshotFetch;
-import io.kvorum.node.server.snapshot.SnapshotSender;
-import io.kvorum.node.server.snapshot.StateHolder;
-import io.kvorum.node.server.stage.ApplyStage;
-import io.kvorum.node.server.stage.CompactionStage;
-import io.kvorum.node.server.stage.LatestView;
-import io.kvorum.node.server.stage.LogStage;
 import io.kvorum.node.server.stage.MemberEvents;
 import io.kvorum.node.server.stage.MemberEvents.StopReason;
 import io.kvorum.node.server.stage.RaftStage;
-import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.status.LocalStatus;
-import io.kvorum.node.server.v2.V2Api;
-import io.kvorum.node.server.watch.WatchHub;
-import io.kvorum.node.server.watch.WatchService;
 import io.kvorum.node.storage.rocksdb.RocksStore;
-import io.kvorum.node.storage.rocksdb.StoreSettings;
-import java.nio.file.Path;
-import java.security.SecureRandom;
-import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.SplittableRandom;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The life cycle of a member: starts the parts that [MemberParts] has wired, runs the timers, opens
-/// the client ports once the member has joined, and stops everything in order.
+/// The life cycle of a member: starts the parts that [MemberParts] has wired, runs the timers,
+/// opens the client ports once the member has joined, and stops everything in order.
 public final class RunningMember implements Member {
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
 
@@ -159,12 +98,16 @@ public final class RunningMember implements Member {
     parts.logTrimmer.start();
     parts.raftStage.start(
         new RaftStage.Running(
-            parts.replica(new ReplicaListener()), parts::appliedIndex, parts.backend::publish, parts.network::flush));
+            parts.replica(new ReplicaListener()),
+            parts::appliedIndex,
+            parts.backend::publish,
+            parts.network::flush));
     var leaseDriver = new LeaseDriver(parts.raftStage, parts.lessor, parts.ids, parts.backend);
     parts.raftStage.loop().execute(leaseDriver::start);
     parts.v2.start(parts.raftStage.loop());
     startTimers();
-    LOG.info("member {} started at entry {}", self, parts.stateHolder.current().kv().appliedIndex());
+    LOG.info(
+        "member {} started at entry {}", self, parts.stateHolder.current().kv().appliedIndex());
   }
 
   private void introducePeers() {
@@ -198,7 +141,10 @@ public final class RunningMember implements Member {
             parts.authentication::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
     var _ =
         loop.scheduleWithFixedDelay(
-            parts.backend.featureLevels()::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+            parts.backend.featureLevels()::sweep,
+            SWEEP_MILLIS,
+            SWEEP_MILLIS,
+            TimeUnit.MILLISECONDS);
     int tickMillis = config.timing().tickMillis();
     var _ = loop.scheduleWithFixedDelay(watch::look, tickMillis, tickMillis, TimeUnit.MILLISECONDS);
     AutoCompactor.start(config.limits().retention(), parts.backend, loop);
@@ -284,7 +230,11 @@ public final class RunningMember implements Member {
     @Override
     public void removed() {
       long millis = (long) config.timing().electionTicks() * config.timing().tickMillis();
-      var _ = parts.raftStage.loop().schedule(RunningMember.this::removed, millis, TimeUnit.MILLISECONDS);
+      var _ =
+          parts
+              .raftStage
+              .loop()
+              .schedule(RunningMember.this::removed, millis, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -331,7 +281,9 @@ public final class RunningMember implements Member {
     long electionMillis = (long) config.timing().electionTicks() * config.timing().tickMillis();
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(electionMillis);
     boolean others = parts.cluster().membership().voters().size() > 1;
-    while (others && parts.backend.leader().memberId() == self.value() && System.nanoTime() < deadline) {
+    while (others
+        && parts.backend.leader().memberId() == self.value()
+        && System.nanoTime() < deadline) {
       sleepShortly();
     }
   }

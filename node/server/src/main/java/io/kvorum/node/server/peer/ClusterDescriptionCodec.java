@@ -9,7 +9,7 @@ import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Converts a [ClusterDescription] to and from its protobuf form.
+/// Converts a [DescribedCluster] to and from its protobuf form.
 final class ClusterDescriptionCodec {
   private ClusterDescriptionCodec() {}
 

@@ -28,8 +28,10 @@ final class PeerStream {
   private static final long LAST_PAUSE_MILLIS = 500;
 
   /// How long the other side may take to accept the stream before another connection is tried: this
-  /// one may hang where it leads to no member. It grows, since a slow machine needs longer.
-  private static final long FIRST_TIMEOUT_MILLIS = 500;
+  /// one may hang where it leads to no member. The first TLS handshakes of a JVM take half a
+  /// second, and one that is given up only adds to the load. It grows, since a slow machine needs
+  /// longer.
+  private static final long FIRST_TIMEOUT_MILLIS = 1_000;
 
   private static final long LAST_TIMEOUT_MILLIS = 8_000;
 
@@ -48,7 +50,7 @@ final class PeerStream {
   private @Nullable ManagedChannel channel;
   private @Nullable Attempt attempt;
   private long pauseMillis = FIRST_PAUSE_MILLIS;
-  private long patienceMillis = FIRST_TIMEOUT_MILLIS;
+  private long timeoutMillis = FIRST_TIMEOUT_MILLIS;
   private long queuedBytes;
   private boolean hurried;
   private boolean closed;
@@ -95,9 +97,9 @@ final class PeerStream {
   /// The member has called, perhaps from another address: an attempt that may hang at the old one
   /// is given up. Only once, for on a slow machine attempts do need their time.
   void hurry() {
-    if (!isOpen() && !hurried && patienceMillis > FIRST_TIMEOUT_MILLIS) {
+    if (!isOpen() && !hurried && timeoutMillis > FIRST_TIMEOUT_MILLIS) {
       hurried = true;
-      patienceMillis = FIRST_TIMEOUT_MILLIS;
+      timeoutMillis = FIRST_TIMEOUT_MILLIS;
       discardChannel();
     }
     pauseMillis = FIRST_PAUSE_MILLIS;
@@ -120,12 +122,12 @@ final class PeerStream {
     attempt = begun;
     call.start(begun, headers.get());
     call.request(2);
-    var _ = loop.schedule(() -> giveUp(begun), patienceMillis, TimeUnit.MILLISECONDS);
+    var _ = loop.schedule(() -> giveUp(begun), timeoutMillis, TimeUnit.MILLISECONDS);
   }
 
   private void giveUp(Attempt begun) {
     if (attempt == begun && begun.welcome == null) {
-      patienceMillis = Math.min(2 * patienceMillis, LAST_TIMEOUT_MILLIS);
+      timeoutMillis = Math.min(2 * timeoutMillis, LAST_TIMEOUT_MILLIS);
       discardChannel();
     }
   }
@@ -259,7 +261,7 @@ final class PeerStream {
         welcome = message;
         hurried = false;
         pauseMillis = FIRST_PAUSE_MILLIS;
-        patienceMillis = FIRST_TIMEOUT_MILLIS;
+        timeoutMillis = FIRST_TIMEOUT_MILLIS;
         owner.opened();
       }
     }

@@ -1,15 +1,14 @@
 package io.kvorum.node.server.peer;
 
-import io.kvorum.node.runtime.rpc.Methods;
 import io.grpc.HandlerRegistry;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
+import io.kvorum.node.runtime.rpc.Methods;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Tells a client that has connected to the peer port to use the client port.

@@ -3,8 +3,8 @@ package io.kvorum.node.server.bootstrap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.server.bootstrap.ClusterInquiry.Findings;
-import io.kvorum.node.server.bootstrap.ClusterInquiry.Timeouts;
 import io.kvorum.node.server.bootstrap.ClusterInquiry.Purpose;
+import io.kvorum.node.server.bootstrap.ClusterInquiry.Timeouts;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.peer.ClusterProbe.Answer;
 import io.kvorum.node.server.peer.DescribedCluster;
