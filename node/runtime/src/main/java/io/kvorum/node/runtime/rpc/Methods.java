@@ -118,7 +118,6 @@ public final class Methods {
         Resign                HANDLER  no   CLEAR    election/resign
       grpc.health.v1.Health
         Check                 ANYONE   yes  FORWARD
-        List                  ANYONE   no   FORWARD
         Watch                 ANYONE   yes  FORWARD
       """;
 

@@ -39,7 +39,8 @@ final class WorkingFlagsTest {
 
   @Test
   void flagsThatWork_areReadIntoTheConfiguration() throws Exception {
-    Set<String> read = referredTo(name -> name.startsWith(PACKAGE) && !name.endsWith("Flags"));
+    List<String> tables = TABLES.stream().map(table -> PACKAGE + table.getSimpleName()).toList();
+    Set<String> read = referredTo(name -> name.startsWith(PACKAGE) && !tables.contains(name));
     var working = new LinkedHashSet<Flag<?>>(FlagTable.all());
     working.addAll(GrpcProxyFlags.LIST_OF_ALL.flags());
     working.addAll(GatewayFlags.LIST.flags());
