@@ -1,6 +1,6 @@
 package io.kvorum.bench.micro;
 
-import io.kvorum.node.core.kv.Applied;
+import io.kvorum.node.core.kv.apply.Applied;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;

@@ -1,9 +1,9 @@
 package io.kvorum.bench.micro;
 
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.PageCounts;
-import io.kvorum.node.core.kv.RangeQuery;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.PageCounts;
+import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.read.ReadView;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
@@ -33,7 +33,7 @@ public class RangeScan {
   private StoredKeys stored;
 
   @SuppressWarnings("NullAway.Init")
-  private View view;
+  private ReadView view;
 
   private long next;
 

@@ -1,8 +1,8 @@
 package io.kvorum.bench.micro;
 
-import io.kvorum.node.core.kv.Applied;
-import io.kvorum.node.core.kv.Committed;
-import io.kvorum.node.core.kv.Kv;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import java.util.ArrayList;
@@ -17,7 +17,7 @@ final class StoredKeys implements AutoCloseable {
   private final RocksStore store;
   private final int keys;
   private final byte[][] entries;
-  private final Kv kv;
+  private final KvStateMachine kv;
   private long index;
 
   StoredKeys(int keys) {
@@ -33,13 +33,13 @@ final class StoredKeys implements AutoCloseable {
             failure -> {
               throw failure;
             });
-    kv = Kv.open(store);
+    kv = KvStateMachine.open(store);
     while (index < keys) {
       apply(Math.min(BATCH, keys)).view().close();
     }
   }
 
-  Kv kv() {
+  KvStateMachine kv() {
     return kv;
   }
 

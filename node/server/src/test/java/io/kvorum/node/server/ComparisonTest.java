@@ -5,9 +5,9 @@ import static io.kvorum.node.server.Calls.put;
 import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.KvStore;
-import io.kvorum.node.core.kv.KvStore.Space;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmType;
@@ -88,7 +88,7 @@ final class ComparisonTest {
     Await.until(
         "members know how to tell",
         LocalCluster.BOUND,
-        () -> featureLevel(cluster) == Kv.MAX_FEATURE_LEVEL);
+        () -> featureLevel(cluster) == KvStateMachine.MAX_FEATURE_LEVEL);
     cluster.leader().awaitOpen();
     for (int i = 0; i < KEYS; i++) {
       putUntilDone(cluster.leader(), "k" + i, "value");

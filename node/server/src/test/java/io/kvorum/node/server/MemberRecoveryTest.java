@@ -5,9 +5,9 @@ import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.KvStore;
-import io.kvorum.node.core.kv.KvStore.Space;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.runtime.config.ExitCode;
 import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.server.snapshot.StateFolder;
@@ -73,7 +73,7 @@ class MemberRecoveryTest {
       assertStops(
           node,
           ExitCode.NEWER_DATA,
-          "feature level " + (Kv.MAX_FEATURE_LEVEL + 1),
+          "feature level " + (KvStateMachine.MAX_FEATURE_LEVEL + 1),
           "run a newer version");
     }
   }
@@ -130,7 +130,7 @@ class MemberRecoveryTest {
       key = cursor.key();
       row = cursor.value();
     }
-    ByteBuffer.wrap(row).putInt(row.length - Long.BYTES - Integer.BYTES, Kv.MAX_FEATURE_LEVEL + 1);
+    ByteBuffer.wrap(row).putInt(row.length - Long.BYTES - Integer.BYTES, KvStateMachine.MAX_FEATURE_LEVEL + 1);
     KvStore.Batch batch = store.newBatch();
     batch.put(Space.META, key, row);
     store.write(batch);

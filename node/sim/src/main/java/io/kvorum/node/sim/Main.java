@@ -13,7 +13,7 @@ public final class Main {
   private long seconds = -1;
   private long from = -1;
   private long only = -1;
-  private Bug bug = Bug.NONE;
+  private PlantedBug bug = PlantedBug.NONE;
 
   private Main() {}
 
@@ -39,7 +39,7 @@ public final class Main {
 
   private static String usage() {
     List<String> bugs =
-        List.of(Bug.values()).stream().filter(bug -> bug != Bug.NONE).map(Bug::name).toList();
+        List.of(PlantedBug.values()).stream().filter(bug -> bug != PlantedBug.NONE).map(PlantedBug::name).toList();
     return """
     Usage: ./kvorum sim [--seeds N] [--seconds S] [--from SEED] [--seed SEED] [--bug NAME]
 
@@ -89,8 +89,8 @@ public final class Main {
     return Long.parseLong(value);
   }
 
-  private static Bug bug(String value) {
-    for (Bug known : Bug.values()) {
+  private static PlantedBug bug(String value) {
+    for (PlantedBug known : PlantedBug.values()) {
       if (known.name().equals(value)) {
         return known;
       }

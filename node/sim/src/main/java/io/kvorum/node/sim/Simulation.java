@@ -1,9 +1,9 @@
 package io.kvorum.node.sim;
 
-import io.kvorum.node.core.Invariant;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.CommandCodec;
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import io.kvorum.node.core.raft.RaftConfig;
@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /// A whole cluster in one thread: everything that happens follows from the seed.
 ///
-/// A run has two parts. First the [Plan] is carried out: clients write and read, members join and
-/// leave, faults come and go, and the [Oracle] checks safety at every step. Then all faults end,
+/// A run has two parts. First the [SimulationPlan] is carried out: clients write and read, members join and
+/// leave, faults come and go, and the [SafetyChecker] checks safety at every step. Then all faults end,
 /// and the cluster must become live: elect a leader, commit, and bring everybody to the same state,
 /// within a bound. At last the clients' histories are judged.
 ///
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// with its format and recovery. The disks, the network, the clock and the drivers of the stages
 /// are simulated.
 public final class Simulation {
-  /// One tick in units of the [Schedule].
+  /// One tick in units of the [EventQueue].
   static final int TICK = 100;
 
   static final int ELECTION_TICKS = 10;
@@ -36,18 +36,18 @@ public final class Simulation {
   private static final int REQUEST_TICKS = 40;
   private static final int HEALTH_TICKS = 5;
 
-  final Plan plan;
-  final Bug bug;
+  final SimulationPlan plan;
+  final PlantedBug bug;
   final Randomness randomness;
-  final Schedule schedule = new Schedule();
+  final EventQueue schedule = new EventQueue();
   final Timeline timeline = new Timeline(schedule);
-  final Oracle oracle = new Oracle();
-  final Network network;
-  final Clients clients;
-  final Leases leases;
+  final SafetyChecker oracle = new SafetyChecker();
+  final SimulatedNetwork network;
+  final KvClients clients;
+  final LeaseClients leases;
   private final RandomGenerator random;
-  private final List<Machine> machines = new ArrayList<>();
-  private final List<Watcher> watchers = new ArrayList<>();
+  private final List<SimulatedMachine> machines = new ArrayList<>();
+  private final List<SimulatedWatcher> watchers = new ArrayList<>();
   private boolean calm;
   private long lastBackgroundValue;
 
@@ -70,32 +70,32 @@ public final class Simulation {
       int renewals,
       int expiries) {}
 
-  Simulation(Plan plan, Bug bug) {
+  Simulation(SimulationPlan plan, PlantedBug bug) {
     this.plan = plan;
     this.bug = bug;
     this.randomness = new Randomness(plan.seed());
     this.random = randomness.stream(Randomness.Purpose.CLIENTS, 0);
-    this.network = new Network(schedule, randomness, plan.climate());
-    this.clients = new Clients(this);
-    this.leases = new Leases(this);
-    for (int i = 0; i < Plan.WATCHERS; i++) {
-      watchers.add(new Watcher(i, this));
+    this.network = new SimulatedNetwork(schedule, randomness, plan.climate());
+    this.clients = new KvClients(this);
+    this.leases = new LeaseClients(this);
+    for (int i = 0; i < SimulationPlan.WATCHERS; i++) {
+      watchers.add(new SimulatedWatcher(i, this));
     }
   }
 
   /// One run.
   ///
   /// @throws Violated if anything that must not be was, after finding out how little it takes
-  public static Summary run(long seed, Bug bug) {
+  public static Summary run(long seed, PlantedBug bug) {
     try {
-      return run(Plan.of(seed), bug);
-    } catch (Violated violated) {
+      return run(SimulationPlan.of(seed), bug);
+    } catch (PropertyViolation violated) {
       throw new Shrinker(bug).shrink(violated);
     }
   }
 
   /// One run of this plan.
-  static Summary run(Plan plan, Bug bug) {
+  static Summary run(SimulationPlan plan, PlantedBug bug) {
     var simulation = new Simulation(plan, bug);
     int undecided = simulation.explain(simulation::carryOut);
     return simulation.oracle.summary(
@@ -109,21 +109,21 @@ public final class Simulation {
       scenario.run();
       return clients.requireLinearizable();
     } catch (Invariant.Violation | RuntimeException violation) {
-      throw new Violated(plan, violation, timeline.render() + statuses());
+      throw new PropertyViolation(plan, violation, timeline.render() + statuses());
     }
   }
 
   /// A cluster in which links flap all the time, but never so that a majority would miss more than
   /// one heartbeat: nobody must unseat its leader.
   static void runFlapping(long seed) {
-    var simulation = new Simulation(new Plan(seed, Climate.fair(5), List.of()), Bug.NONE);
+    var simulation = new Simulation(new SimulationPlan(seed, FaultProfile.fair(5), List.of()), PlantedBug.NONE);
     var _ = simulation.explain(simulation::flapAllTheTime);
   }
 
   /// A cluster whose leader's process dies, so that everybody's connection to it breaks: another
   /// must lead within so many ticks.
   static void runLeaderDeath(long seed, int members, int maxTicks) {
-    var simulation = new Simulation(new Plan(seed, Climate.fair(members), List.of()), Bug.NONE);
+    var simulation = new Simulation(new SimulationPlan(seed, FaultProfile.fair(members), List.of()), PlantedBug.NONE);
     var _ = simulation.explain(() -> simulation.killLeader(maxTicks));
   }
 
@@ -135,8 +135,8 @@ public final class Simulation {
       founders.add(
           new MemberRecord(new MemberId(i), urls(i), false, MemberRecord.Attributes.UNPUBLISHED));
     }
-    founders.forEach(founder -> machines.add(new Machine(founder.id(), founders, this)));
-    machines.forEach(Machine::start);
+    founders.forEach(founder -> machines.add(new SimulatedMachine(founder.id(), founders, this)));
+    machines.forEach(SimulatedMachine::start);
   }
 
   private static List<String> urls(long id) {
@@ -179,18 +179,18 @@ public final class Simulation {
     return calm;
   }
 
-  List<Machine> machines() {
+  List<SimulatedMachine> machines() {
     return machines;
   }
 
-  List<Watcher> watchers() {
+  List<SimulatedWatcher> watchers() {
     return watchers;
   }
 
-  List<Life> lives() {
-    var lives = new ArrayList<Life>();
-    for (Machine machine : machines) {
-      Life life = machine.life();
+  List<SimulatedProcess> lives() {
+    var lives = new ArrayList<SimulatedProcess>();
+    for (SimulatedMachine machine : machines) {
+      SimulatedProcess life = machine.life();
       if (life != null) {
         lives.add(life);
       }
@@ -198,8 +198,8 @@ public final class Simulation {
     return lives;
   }
 
-  @Nullable Life life(MemberId id) {
-    for (Machine machine : machines) {
+  @Nullable SimulatedProcess life(MemberId id) {
+    for (SimulatedMachine machine : machines) {
       if (machine.id.equals(id)) {
         return machine.life();
       }
@@ -207,20 +207,20 @@ public final class Simulation {
     return null;
   }
 
-  private Machine machine(int number) {
+  private SimulatedMachine machine(int number) {
     return machines.get(number % machines.size());
   }
 
   /// Hands a message to a member, if it runs.
   void deliver(MemberId from, MemberId to, PeerMessage message) {
-    Life life = life(to);
+    SimulatedProcess life = life(to);
     if (life != null) {
       life.receive(from, message);
     }
   }
 
   /// Whether a majority of those who remain will always know that this member has left.
-  boolean canSpare(MemberId leaver, ApplyStage state) {
+  boolean canSpare(MemberId leaver, SimulatedApplyStage state) {
     Membership remaining = state.cluster().membership();
     long aware =
         machines.stream()
@@ -242,7 +242,7 @@ public final class Simulation {
       pass(1);
     }
     heal();
-    new Liveness(this).require();
+    new LivenessChecker(this).require();
   }
 
   void pass(int ticks) {
@@ -252,58 +252,58 @@ public final class Simulation {
     }
   }
 
-  private void carryOut(Step step) {
+  private void carryOut(PlanStep step) {
     long value = step.number() + 1L;
     switch (step.act()) {
-      case Step.Put(int member, int key) -> through(member, life -> clients.put(life, key, value));
-      case Step.Get(int member, int key) -> through(member, life -> clients.get(life, key));
-      case Step.CompareAndSet(int member, int key) ->
+      case PlanStep.Put(int member, int key) -> through(member, life -> clients.put(life, key, value));
+      case PlanStep.Get(int member, int key) -> through(member, life -> clients.get(life, key));
+      case PlanStep.CompareAndSet(int member, int key) ->
           through(member, life -> clients.compareAndSet(life, key, value));
-      case Step.Background background ->
+      case PlanStep.Background background ->
           through(background.member(), life -> propose(life, background));
-      case Step.Nonsense(int member, byte[] bytes) ->
+      case PlanStep.Nonsense(int member, byte[] bytes) ->
           through(
               member,
               life ->
                   life.accept(
-                      Request.Proposal.of(life.ids.next(), bytes, new Life.Operator("nonsense"))));
-      case Step.GrantLease(int member, int seconds) ->
+                      Request.Proposal.of(life.ids.next(), bytes, new SimulatedProcess.Operator("nonsense"))));
+      case PlanStep.GrantLease(int member, int seconds) ->
           through(member, life -> leases.grant(life, step.number(), seconds));
-      case Step.RenewLease(int which) -> leases.renew(which);
-      case Step.MoveWatcher(int watcher, int member) -> {
-        Life life = machine(member).life();
+      case PlanStep.RenewLease(int which) -> leases.renew(which);
+      case PlanStep.MoveWatcher(int watcher, int member) -> {
+        SimulatedProcess life = machine(member).life();
         if (life != null) {
           watchers.get(watcher).moveTo(life);
         }
       }
-      case Step.AddMember(int member, boolean learner) ->
+      case PlanStep.AddMember(int member, boolean learner) ->
           through(member, life -> addMember(life, learner));
-      case Step.PromoteLearner(int member) -> through(member, this::promoteLearner);
-      case Step.RemoveMember(int member, int leaving) ->
+      case PlanStep.PromoteLearner(int member) -> through(member, this::promoteLearner);
+      case PlanStep.RemoveMember(int member, int leaving) ->
           through(member, life -> removeMember(life, leaving));
-      case Step.Transfer(int target) -> transferTo(machine(target).id);
-      case Step.Stop(int member, int downFor) -> machine(member).stop(downFor);
-      case Step.Kill(int member, int downFor) -> crash(machine(member), false, downFor);
-      case Step.PowerLoss(int member, int downFor) -> crash(machine(member), true, downFor);
-      case Step.PowerLossDuring(int member, int operations, int downFor) ->
+      case PlanStep.Transfer(int target) -> transferTo(machine(target).id);
+      case PlanStep.Stop(int member, int downFor) -> machine(member).stop(downFor);
+      case PlanStep.Kill(int member, int downFor) -> crash(machine(member), false, downFor);
+      case PlanStep.PowerLoss(int member, int downFor) -> crash(machine(member), true, downFor);
+      case PlanStep.PowerLossDuring(int member, int operations, int downFor) ->
           machine(member).losePowerDuring(operations, downFor);
-      case Step.DiskFailure(int member, int operations, int downFor) ->
+      case PlanStep.DiskFailure(int member, int operations, int downFor) ->
           machine(member).failDisk(operations, downFor);
-      case Step.BitFlip(int member, int where, int downFor) ->
+      case PlanStep.BitFlip(int member, int where, int downFor) ->
           machine(member).flipBit(where, downFor);
-      case Step.DiskFull(int member, int duration) -> machine(member).fillDisk(duration);
-      case Step.DiskStall(int member, int duration) -> machine(member).stall(duration);
-      case Step.Pause(int member, int duration) -> machine(member).pause(duration);
-      case Step.Partition partition -> separate(partition);
-      case Step.Flap(int one, int other, int duration) ->
+      case PlanStep.DiskFull(int member, int duration) -> machine(member).fillDisk(duration);
+      case PlanStep.DiskStall(int member, int duration) -> machine(member).stall(duration);
+      case PlanStep.Pause(int member, int duration) -> machine(member).pause(duration);
+      case PlanStep.Partition partition -> separate(partition);
+      case PlanStep.Flap(int one, int other, int duration) ->
           breakLink(machine(one), machine(other), duration);
-      case Step.Flush(int member) -> machine(member).store().flush();
+      case PlanStep.Flush(int member) -> machine(member).store().flush();
     }
   }
 
-  private void through(int member, java.util.function.Consumer<Life> act) {
-    Machine machine = machine(member);
-    Life life = machine.life();
+  private void through(int member, java.util.function.Consumer<SimulatedProcess> act) {
+    SimulatedMachine machine = machine(member);
+    SimulatedProcess life = machine.life();
     if (life != null && machine.isActing()) {
       act.accept(life);
     }
@@ -311,7 +311,7 @@ public final class Simulation {
 
   // Clients beside those who are judged, and operators.
 
-  private void propose(Life life, Step.Background background) {
+  private void propose(SimulatedProcess life, PlanStep.Background background) {
     long lease = 1L + background.number();
     Bytes key = Bytes.utf8("other" + background.number());
     Command command =
@@ -332,52 +332,52 @@ public final class Simulation {
     long id = life.ids.next();
     life.accept(
         Request.Proposal.of(
-            id, CommandCodec.encode(id, command), new Life.Operator(command.toString())));
+            id, CommandCodec.encode(id, command), new SimulatedProcess.Operator(command.toString())));
   }
 
-  private void addMember(Life life, boolean learner) {
+  private void addMember(SimulatedProcess life, boolean learner) {
     if (machines.size() < MAX_MEMBERS) {
       var fresh = new MemberId(machines.size() + 1L);
       change(life, new MembershipRequest.Add(fresh, urls(fresh.value()), learner));
-      var machine = new Machine(fresh, List.of(), this);
+      var machine = new SimulatedMachine(fresh, List.of(), this);
       machines.add(machine);
       machine.start();
     }
   }
 
-  private void promoteLearner(Life life) {
+  private void promoteLearner(SimulatedProcess life) {
     Membership members = life.state().cluster().membership();
-    Life leader = lives().stream().filter(Life::isLeader).findFirst().orElse(life);
+    SimulatedProcess leader = lives().stream().filter(SimulatedProcess::isLeader).findFirst().orElse(life);
     if (!members.learners().isEmpty()) {
       change(leader, new MembershipRequest.Promote(members.learners().getFirst()));
     }
   }
 
-  private void removeMember(Life life, int leaving) {
+  private void removeMember(SimulatedProcess life, int leaving) {
     List<MemberId> voters = life.state().cluster().membership().voters();
     if (voters.size() > 1) {
       change(life, new MembershipRequest.Remove(voters.get(leaving % voters.size())));
     }
   }
 
-  private void change(Life life, MembershipRequest request) {
+  private void change(SimulatedProcess life, MembershipRequest request) {
     timeline.add("operator", "asks member", life.machine.id, request);
     life.accept(
         new Request.ChangeMembership(
-            life.ids.next(), request, new Life.Operator(request.toString())));
+            life.ids.next(), request, new SimulatedProcess.Operator(request.toString())));
   }
 
   void transferTo(MemberId target) {
-    for (Life life : lives()) {
+    for (SimulatedProcess life : lives()) {
       if (life.isLeader() && life.machine.isActing()) {
-        life.accept(new Request.MoveLeadership(target, new Life.Operator("transfer to " + target)));
+        life.accept(new Request.MoveLeadership(target, new SimulatedProcess.Operator("transfer to " + target)));
       }
     }
   }
 
   // Bad luck.
 
-  private void crash(Machine machine, boolean powerLoss, int downFor) {
+  private void crash(SimulatedMachine machine, boolean powerLoss, int downFor) {
     if (machine.life() == null) {
       return;
     }
@@ -386,7 +386,7 @@ public final class Simulation {
     } else {
       machine.kill(downFor);
     }
-    for (Life other : lives()) {
+    for (SimulatedProcess other : lives()) {
       if (random.nextBoolean()) {
         other.later(random.nextInt(1, TICK), () -> other.disconnected(machine.id));
       }
@@ -394,10 +394,10 @@ public final class Simulation {
   }
 
   /// Separates some from the others, in both directions or in one.
-  private void separate(Step.Partition partition) {
+  private void separate(PlanStep.Partition partition) {
     timeline.add("network", "is cut", partition);
-    for (Machine inside : machines) {
-      for (Machine outside : machines) {
+    for (SimulatedMachine inside : machines) {
+      for (SimulatedMachine outside : machines) {
         if (isInside(partition, inside) && !isInside(partition, outside)) {
           network.cut(inside.id, outside.id, partition.duration());
           if (!partition.oneWay()) {
@@ -408,19 +408,19 @@ public final class Simulation {
     }
   }
 
-  private static boolean isInside(Step.Partition partition, Machine machine) {
+  private static boolean isInside(PlanStep.Partition partition, SimulatedMachine machine) {
     return (partition.side() >> (machine.id.value() - 1) & 1) == 1;
   }
 
-  private void breakLink(Machine one, Machine other, long duration) {
+  private void breakLink(SimulatedMachine one, SimulatedMachine other, long duration) {
     network.cut(one.id, other.id, duration);
     network.cut(other.id, one.id, duration);
     noticeBreak(one, other);
     noticeBreak(other, one);
   }
 
-  private static void noticeBreak(Machine machine, Machine other) {
-    Life life = machine.life();
+  private static void noticeBreak(SimulatedMachine machine, SimulatedMachine other) {
+    SimulatedProcess life = machine.life();
     if (life != null) {
       life.disconnected(other.id);
     }
@@ -430,16 +430,16 @@ public final class Simulation {
     timeline.add("all", "bad luck ends", "");
     calm = true;
     network.calm();
-    machines.forEach(Machine::recover);
+    machines.forEach(SimulatedMachine::recover);
   }
 
   // Scenarios of their own.
 
-  private Life electFirst() {
+  private SimulatedProcess electFirst() {
     found();
     for (int tick = 0; tick < 40 * ELECTION_TICKS; tick++) {
       pass(1);
-      for (Life life : lives()) {
+      for (SimulatedProcess life : lives()) {
         if (life.isLeader()) {
           pass(2);
           return life;
@@ -450,9 +450,9 @@ public final class Simulation {
   }
 
   private void flapAllTheTime() {
-    Life leader = electFirst();
+    SimulatedProcess leader = electFirst();
     long term = leader.status().leadership().term();
-    List<Machine> others = machines.stream().filter(machine -> machine != leader.machine).toList();
+    List<SimulatedMachine> others = machines.stream().filter(machine -> machine != leader.machine).toList();
     for (int tick = 0; tick < 300; tick++) {
       for (int i = 0; i < others.size(); i++) {
         boolean mayBeLong = i < 2;
@@ -469,20 +469,20 @@ public final class Simulation {
   }
 
   private void killLeader(int maxTicks) {
-    Life dead = electFirst();
+    SimulatedProcess dead = electFirst();
     dead.machine.kill(Integer.MAX_VALUE);
     // A connection delivers before it breaks.
     schedule.runUntil(schedule.now() + plan.climate().maxDelay());
     lives().forEach(life -> life.disconnected(dead.machine.id));
     pass(maxTicks);
-    Invariant.check(lives().stream().anyMatch(Life::isLeader), "a dead leader is replaced soon");
+    Invariant.check(lives().stream().anyMatch(SimulatedProcess::isLeader), "a dead leader is replaced soon");
   }
 
   /// Who is what at the moment, a line for each.
   private String statuses() {
     StringBuilder text = new StringBuilder();
-    for (Machine machine : machines) {
-      Life life = machine.life();
+    for (SimulatedMachine machine : machines) {
+      SimulatedProcess life = machine.life();
       text.append(machine.id)
           .append(": ")
           .append(

@@ -20,7 +20,7 @@ final class Soak {
   private static final double TICKS_PER_SECOND = 10;
   private static final double NANOS_PER_SECOND = 1e9;
 
-  private final Bug bug;
+  private final PlantedBug bug;
   private final LongSupplier nanoTime;
   private final PrintStream out;
   private final long began;
@@ -37,7 +37,7 @@ final class Soak {
   /// @param seconds how long at most
   record Limits(long seeds, long seconds) {}
 
-  Soak(Bug bug, LongSupplier nanoTime, PrintStream out) {
+  Soak(PlantedBug bug, LongSupplier nanoTime, PrintStream out) {
     this.bug = bug;
     this.nanoTime = nanoTime;
     this.out = out;
@@ -71,7 +71,7 @@ final class Soak {
       ticks += seen.ticks();
       operations += seen.operations();
       undecided += seen.undecided();
-    } catch (Violated violated) {
+    } catch (PropertyViolation violated) {
       failed.add(seed);
       out.printf("seed %d: %s%n", seed, violated.getMessage());
     }

@@ -8,10 +8,10 @@ final class Timeline {
 
   private record Event(long time, Object subject, String what, Object whom, Object detail) {}
 
-  private final Schedule schedule;
+  private final EventQueue schedule;
   private final ArrayDeque<Event> events = new ArrayDeque<>();
 
-  Timeline(Schedule schedule) {
+  Timeline(EventQueue schedule) {
     this.schedule = schedule;
   }
 

@@ -14,27 +14,27 @@ class PlantedBugTest {
 
   /// Where the search begins for those that hide well. It goes through all seeds when the
   /// simulation has changed.
-  private static final Map<Bug, Integer> LAST_FOUND_BY =
+  private static final Map<PlantedBug, Integer> LAST_FOUND_BY =
       Map.of(
-          Bug.FORGETS_VOTE,
+          PlantedBug.FORGETS_VOTE,
           199,
-          Bug.RENEWS_LEASES_WITHOUT_LEADING,
+          PlantedBug.RENEWS_LEASES_WITHOUT_LEADING,
           39,
-          Bug.LEAVES_SNAPSHOT_VOLATILE,
+          PlantedBug.LEAVES_SNAPSHOT_VOLATILE,
           23);
 
   @ParameterizedTest
   @EnumSource(mode = Mode.EXCLUDE, names = "NONE")
-  void bug_isFound(Bug bug) {
+  void bug_isFound(PlantedBug bug) {
     assertThat(failingSeed(bug)).as("seed that finds %s", bug).isLessThanOrEqualTo(SEEDS);
   }
 
-  private static int failingSeed(Bug bug) {
+  private static int failingSeed(PlantedBug bug) {
     for (int i = 0; i < SEEDS; i++) {
       int seed = (LAST_FOUND_BY.getOrDefault(bug, 1) - 1 + i) % SEEDS + 1;
       try {
-        Simulation.run(Plan.of(seed), bug);
-      } catch (Violated found) {
+        Simulation.run(SimulationPlan.of(seed), bug);
+      } catch (PropertyViolation found) {
         return seed;
       }
     }

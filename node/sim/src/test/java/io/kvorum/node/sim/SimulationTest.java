@@ -3,7 +3,7 @@ package io.kvorum.node.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.core.kv.AnyCommands;
-import io.kvorum.node.core.kv.CommandCodec;
+import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Seeds;
 import java.io.ByteArrayOutputStream;
@@ -60,10 +60,10 @@ class SimulationTest {
   @Test
   void seedsThatFoundSomething_passNow() {
     for (long seed : REGRESSIONS) {
-      Simulation.run(Plan.withoutLeases(seed), Bug.NONE);
+      Simulation.run(SimulationPlan.withoutLeases(seed), PlantedBug.NONE);
     }
     for (long seed : REGRESSIONS_WITH_LEASES) {
-      Simulation.run(seed, Bug.NONE);
+      Simulation.run(seed, PlantedBug.NONE);
     }
   }
 
@@ -71,14 +71,14 @@ class SimulationTest {
   /// predecessor had told their holders.
   @Test
   void leases_ofHoldersThatRenewed_liveOnWithNewLeaders() {
-    Simulation.run(243, Bug.NONE);
+    Simulation.run(243, PlantedBug.NONE);
     // The new leader took up its predecessor's word when it had begun to count down.
-    Simulation.run(1_087_293_097_981L, Bug.NONE);
+    Simulation.run(1_087_293_097_981L, PlantedBug.NONE);
   }
 
   @Test
   void cluster_isSafeUnderFaultsAndLiveAfterThem() {
-    Seeds.forEachSeed(DEFAULT_SEEDS, (seed, _) -> Simulation.run(seed, Bug.NONE));
+    Seeds.forEachSeed(DEFAULT_SEEDS, (seed, _) -> Simulation.run(seed, PlantedBug.NONE));
   }
 
   @Test
@@ -86,18 +86,18 @@ class SimulationTest {
     Seeds.forEachSeed(
         6,
         (seed, random) -> {
-          Plan plan = Plan.of(seed);
+          SimulationPlan plan = SimulationPlan.of(seed);
           var commands = new AnyCommands(random);
           var steps = new ArrayList<>(plan.steps());
           for (int tick = 0; tick < plan.climate().ticks(); tick++) {
             byte[] bytes = commands.next();
             if (CommandCodec.problem(bytes).isPresent()) {
-              var nonsense = new Step.Nonsense(random.nextInt(plan.climate().members()), bytes);
-              steps.add(new Step(steps.size(), tick, nonsense));
+              var nonsense = new PlanStep.Nonsense(random.nextInt(plan.climate().members()), bytes);
+              steps.add(new PlanStep(steps.size(), tick, nonsense));
             }
           }
-          steps.sort(Comparator.comparingInt(Step::tick));
-          Simulation.run(plan.with(plan.climate(), steps), Bug.NONE);
+          steps.sort(Comparator.comparingInt(PlanStep::tick));
+          Simulation.run(plan.with(plan.climate(), steps), PlantedBug.NONE);
         });
   }
 
@@ -106,7 +106,7 @@ class SimulationTest {
   void soak_namesTheSeedsThatFail() {
     var told = new ByteArrayOutputStream();
     var out = new PrintStream(told, true, StandardCharsets.UTF_8);
-    var soak = new Soak(Bug.READS_BEFORE_APPLIED, () -> 0, out);
+    var soak = new Soak(PlantedBug.READS_BEFORE_APPLIED, () -> 0, out);
     assertThat(soak.run(1, new Soak.Limits(1, 1))).isFalse();
     assertThat(told.toString(StandardCharsets.UTF_8))
         .contains("seed 1 fails; ./kvorum sim --seed 1 replays it");
@@ -123,7 +123,7 @@ class SimulationTest {
     int renewals = 0;
     int expiries = 0;
     for (int seed = 1; seed <= 50; seed++) {
-      Simulation.Summary seen = Simulation.run(seed, Bug.NONE);
+      Simulation.Summary seen = Simulation.run(seed, PlantedBug.NONE);
       terms += seen.terms();
       acknowledged += seen.acknowledged();
       operations += seen.operations();
@@ -145,25 +145,25 @@ class SimulationTest {
   @Test
   void seed_determinesTheRun() {
     for (int seed = 1; seed <= Effort.choose(3, 10); seed++) {
-      assertThat(Simulation.run(seed, Bug.NONE)).isEqualTo(Simulation.run(seed, Bug.NONE));
+      assertThat(Simulation.run(seed, PlantedBug.NONE)).isEqualTo(Simulation.run(seed, PlantedBug.NONE));
     }
   }
 
   @Test
   void failure_isShrunkToTheStepsThatMatter() {
-    Violated shrunk = failure(1, Bug.READS_BEFORE_APPLIED);
+    PropertyViolation shrunk = failure(1, PlantedBug.READS_BEFORE_APPLIED);
     assertThat(shrunk.property()).isEqualTo("linearizability");
     assertThat(shrunk.plan().steps()).hasSizeLessThan(10);
-    assertThat(Plan.of(1).steps()).hasSizeGreaterThan(50);
-    assertThat(failure(1, Bug.READS_BEFORE_APPLIED))
+    assertThat(SimulationPlan.of(1).steps()).hasSizeGreaterThan(50);
+    assertThat(failure(1, PlantedBug.READS_BEFORE_APPLIED))
         .as("its timeline, replayed")
         .hasMessage(shrunk.getMessage());
   }
 
-  private static Violated failure(long seed, Bug bug) {
+  private static PropertyViolation failure(long seed, PlantedBug bug) {
     try {
       Simulation.run(seed, bug);
-    } catch (Violated violated) {
+    } catch (PropertyViolation violated) {
       return violated;
     }
     throw new AssertionError("seed " + seed + " does not find " + bug);

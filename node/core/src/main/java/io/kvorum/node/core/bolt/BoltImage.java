@@ -3,7 +3,7 @@ package io.kvorum.node.core.bolt;
 import static io.kvorum.node.core.bolt.BoltFormat.HEADER_BYTES;
 import static io.kvorum.node.core.bolt.BoltFormat.META_BYTES;
 
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;

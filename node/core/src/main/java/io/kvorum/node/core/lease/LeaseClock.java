@@ -1,6 +1,6 @@
 package io.kvorum.node.core.lease;
 
-import io.kvorum.node.core.kv.Lease;
+import io.kvorum.node.core.kv.model.Lease;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,11 +1,11 @@
 package io.kvorum.node.core.lease;
 
-import io.kvorum.node.core.kv.Applied;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.Command.LeaseCheckpoint.Remaining;
-import io.kvorum.node.core.kv.Lease;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Command.LeaseCheckpoint.Remaining;
+import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.ReadView;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -76,7 +76,7 @@ public final class Lessor {
 
   private volatile long appliedTerm;
 
-  public Lessor(LeaseSettings settings, View view, long nowNanos) {
+  public Lessor(LeaseSettings settings, ReadView view, long nowNanos) {
     this.settings = settings;
     this.lastTick = nowNanos;
     this.appliedTerm = view.appliedTerm();
@@ -111,7 +111,7 @@ public final class Lessor {
     reached(applied.view(), nowNanos);
   }
 
-  private void reached(View view, long now) {
+  private void reached(ReadView view, long now) {
     appliedTerm = view.appliedTerm();
     if (electedTerm != leadingTerm) {
       beginIfReady(now);
@@ -141,7 +141,7 @@ public final class Lessor {
 
   /// A lease that was revoked and granted anew under its id, while this member was behind, is
   /// another one: it runs for its own time.
-  public void restored(View view, long nowNanos) {
+  public void restored(ReadView view, long nowNanos) {
     var gone = new LinkedHashSet<>(clocks.keySet());
     for (Lease lease : view.leases()) {
       gone.remove(lease.id());

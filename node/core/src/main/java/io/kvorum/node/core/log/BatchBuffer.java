@@ -1,6 +1,6 @@
 package io.kvorum.node.core.log;
 
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.EntryType;
 import io.kvorum.node.core.raft.HardState;

@@ -1,6 +1,6 @@
 package io.kvorum.node.core.log;
 
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.HardState;
 import io.kvorum.node.core.raft.LogPosition;
@@ -47,7 +47,7 @@ public final class Log implements LogView, AutoCloseable {
   private final Object monitor = new Object();
 
   /// Guarded by the monitor, as are the segments. Invariant: holds every entry appended.
-  private final Contents contents;
+  private final LogContents contents;
 
   /// Oldest first; the last one is written to.
   private final ArrayDeque<Segment> segments = new ArrayDeque<>();
@@ -129,7 +129,7 @@ public final class Log implements LogView, AutoCloseable {
     this.salt = salt;
     this.maintenanceWanted = maintenanceWanted;
     pool = new SparePool(files, options);
-    contents = new Contents(start, options.recentBytes());
+    contents = new LogContents(start, options.recentBytes());
     hardState = atLeast(NOTHING_WRITTEN, start.index());
     writtenHardState = hardState;
     nextSegment = 1;
@@ -477,7 +477,7 @@ public final class Log implements LogView, AutoCloseable {
   /// The entries from memory, or those up to the next mark from disk.
   private List<Entry> someEntries(long from, long until, long maxBytes) {
     Segment segment;
-    Contents.Mark mark;
+    LogContents.Mark mark;
     int limit;
     synchronized (monitor) {
       if (from <= contents.start().index() || from > contents.lastIndex()) {

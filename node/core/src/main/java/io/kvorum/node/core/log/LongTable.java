@@ -1,6 +1,6 @@
 package io.kvorum.node.core.log;
 
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 import java.util.Arrays;
 
 /// Rows of numbers, ascending by their first column, appended at the end and dropped at both ends.

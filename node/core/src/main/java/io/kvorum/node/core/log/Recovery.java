@@ -1,6 +1,6 @@
 package io.kvorum.node.core.log;
 
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.raft.HardState;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ final class Recovery {
   private final ArrayList<Chained> chain = new ArrayList<>();
 
   /// Results of the scan.
-  final Contents contents;
+  final LogContents contents;
 
   final List<Segment> segments = new ArrayList<>();
   HardState hardState;
@@ -54,7 +54,7 @@ final class Recovery {
     followChain();
     checkLength(chain.getLast());
     Chained oldest = chain.getFirst();
-    contents = new Contents(oldest.header.start(), options.recentBytes());
+    contents = new LogContents(oldest.header.start(), options.recentBytes());
     hardState = oldest.header.hardState();
     end = new DiskOffset(oldest.header.segment(), SegmentHeader.BYTES);
     endCrc = oldest.crc;

@@ -3,13 +3,13 @@ package io.kvorum.node.core.raft;
 /// Asks for votes in a new term. Its own vote counts when it is on its own disk.
 final class Candidate implements Role {
   private final Raft raft;
-  private final Ballot ballot;
+  private final VoteTally ballot;
   private final int timeout;
   private int elapsed;
 
   Candidate(Raft raft) {
     this.raft = raft;
-    this.ballot = new Ballot(raft.membership());
+    this.ballot = new VoteTally(raft.membership());
     this.timeout = raft.randomElectionTimeout();
   }
 

@@ -1,6 +1,6 @@
 package io.kvorum.node.core.raft;
 
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;

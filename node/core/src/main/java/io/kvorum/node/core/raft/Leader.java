@@ -1,6 +1,6 @@
 package io.kvorum.node.core.raft;
 
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -17,7 +17,7 @@ final class Leader implements Role {
   private final RaftLog log;
   private final RaftConfig config;
   private final ReadRounds reads;
-  private final Unsettled unsettled;
+  private final UnsettledProposals unsettled;
 
   /// All other members, in the order of their ids.
   private final List<Peer> peers = new ArrayList<>();
@@ -44,7 +44,7 @@ final class Leader implements Role {
     this.log = raft.log;
     this.config = raft.config;
     this.reads = new ReadRounds(raft);
-    this.unsettled = new Unsettled(config.maxUnsettledBytes());
+    this.unsettled = new UnsettledProposals(config.maxUnsettledBytes());
     this.firstOwnIndex = log.lastIndex() + 1;
     this.pendingMembershipIndex = firstOwnIndex;
     meetPeers();
@@ -433,7 +433,7 @@ final class Leader implements Role {
           sendNext(peer, next);
         }
       }
-      case Progress.Replicating(_, Window inFlight) -> {
+      case Progress.Replicating(_, Inflights inFlight) -> {
         int sent = 0;
         while (peer.progress().next() <= log.lastIndex() && !inFlight.isFull()) {
           if (sent == MAX_APPENDS_AT_ONCE) {

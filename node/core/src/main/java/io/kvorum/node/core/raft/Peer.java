@@ -1,6 +1,6 @@
 package io.kvorum.node.core.raft;
 
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 
 /// One other member, as a leader sees it.
 ///
@@ -79,7 +79,7 @@ final class Peer {
     progress =
         switch (progress) {
           case Progress.Probing(long next, _) -> new Progress.Probing(next, true);
-          case Progress.Replicating(_, Window inFlight) -> {
+          case Progress.Replicating(_, Inflights inFlight) -> {
             inFlight.add(last, bytes);
             yield new Progress.Replicating(last + 1, inFlight);
           }
@@ -96,14 +96,14 @@ final class Peer {
     progress =
         switch (progress) {
           case Progress.Probing _ when index < match -> progress; // an old reply
-          case Progress.Probing _ -> new Progress.Replicating(match + 1, new Window(config));
-          case Progress.Replicating(long next, Window inFlight) -> {
+          case Progress.Probing _ -> new Progress.Replicating(match + 1, new Inflights(config));
+          case Progress.Replicating(long next, Inflights inFlight) -> {
             inFlight.arrived(index);
             yield new Progress.Replicating(Math.max(next, match + 1), inFlight);
           }
           case Progress.Snapshotting(long snapshotIndex)
               when match >= snapshotIndex || canContinue ->
-              new Progress.Replicating(match + 1, new Window(config));
+              new Progress.Replicating(match + 1, new Inflights(config));
           case Progress.Snapshotting _ -> progress;
         };
   }

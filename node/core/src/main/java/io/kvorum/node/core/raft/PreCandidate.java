@@ -3,13 +3,13 @@ package io.kvorum.node.core.raft;
 /// Asks whether an election could be won before it disturbs anybody with a new term.
 final class PreCandidate implements Role {
   private final Raft raft;
-  private final Ballot ballot;
+  private final VoteTally ballot;
   private final int timeout;
   private int elapsed;
 
   PreCandidate(Raft raft) {
     this.raft = raft;
-    this.ballot = new Ballot(raft.membership());
+    this.ballot = new VoteTally(raft.membership());
     this.timeout = raft.randomElectionTimeout();
   }
 

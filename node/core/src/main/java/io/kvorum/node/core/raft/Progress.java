@@ -12,7 +12,7 @@ sealed interface Progress {
   record Probing(long next, boolean awaitingReply) implements Progress {}
 
   /// The logs agree: entries are sent as they come, without waiting for replies.
-  record Replicating(long next, Window inFlight) implements Progress {}
+  record Replicating(long next, Inflights inFlight) implements Progress {}
 
   /// The entries it needs are gone: a snapshot is being sent, and nothing else until the driver
   /// reports how that went.

@@ -1,6 +1,6 @@
 package io.kvorum.node.core.replica;
 
-import io.kvorum.node.core.kv.Outcome;
+import io.kvorum.node.core.kv.model.Outcome;
 
 /// What a request came to.
 public sealed interface Answer {

@@ -1,11 +1,11 @@
 package io.kvorum.node.core.replica;
 
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.CommandCodec;
-import io.kvorum.node.core.kv.NamedRecord;
-import io.kvorum.node.core.kv.RecordChange;
-import io.kvorum.node.core.kv.Records;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.NamedRecord;
+import io.kvorum.node.core.kv.model.RecordChange;
+import io.kvorum.node.core.kv.model.RecordNames;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import java.util.ArrayList;
@@ -154,9 +154,9 @@ public record Cluster(
     return new Change.Accepted(
         new Cluster(after, tombstones, version),
         List.of(
-            new RecordChange(name(Records.MEMBERS, id), null),
-            new RecordChange(Records.attributes(id.value()), null),
-            new RecordChange(name(Records.REMOVED, id), Bytes.EMPTY)));
+            new RecordChange(name(RecordNames.MEMBERS, id), null),
+            new RecordChange(RecordNames.attributes(id.value()), null),
+            new RecordChange(name(RecordNames.REMOVED, id), Bytes.EMPTY)));
   }
 
   /// After a member has published itself; what a stranger publishes has no effect.
@@ -182,29 +182,29 @@ public record Cluster(
   public List<RecordChange> records() {
     var changes = new ArrayList<RecordChange>();
     members.values().forEach(member -> changes.add(record(member)));
-    removed.forEach(id -> changes.add(new RecordChange(name(Records.REMOVED, id), Bytes.EMPTY)));
+    removed.forEach(id -> changes.add(new RecordChange(name(RecordNames.REMOVED, id), Bytes.EMPTY)));
     return changes;
   }
 
   /// Reads what the state machine holds.
   public static Cluster read(RecordSource source) {
     var members = new TreeMap<MemberId, MemberRecord>();
-    for (NamedRecord record : source.records(Records.MEMBERS)) {
+    for (NamedRecord record : source.records(RecordNames.MEMBERS)) {
       MemberRecord member = MemberCodec.decodeMember(record.value().array());
       members.put(member.id(), member);
     }
-    for (NamedRecord record : source.records(Records.ATTRIBUTES)) {
+    for (NamedRecord record : source.records(RecordNames.ATTRIBUTES)) {
       Command.MemberAttributes published = CommandCodec.decodeAttributes(record.value());
       members.computeIfPresent(
           new MemberId(published.memberId()),
           (_, member) -> member.withAttributes(attributes(published)));
     }
     var removed = new TreeSet<MemberId>();
-    for (NamedRecord record : source.records(Records.REMOVED)) {
+    for (NamedRecord record : source.records(RecordNames.REMOVED)) {
       String name = record.name().toString();
-      removed.add(MemberId.parse(name.substring(Records.REMOVED.length())));
+      removed.add(MemberId.parse(name.substring(RecordNames.REMOVED.length())));
     }
-    String version = source.record(Records.CLUSTER_VERSION).map(Bytes::toString).orElse("");
+    String version = source.record(RecordNames.CLUSTER_VERSION).map(Bytes::toString).orElse("");
     return new Cluster(members, removed, version);
   }
 
@@ -222,7 +222,7 @@ public record Cluster(
 
   private static RecordChange record(MemberRecord member) {
     return new RecordChange(
-        name(Records.MEMBERS, member.id()), Bytes.wrap(MemberCodec.encodeMember(member)));
+        name(RecordNames.MEMBERS, member.id()), Bytes.wrap(MemberCodec.encodeMember(member)));
   }
 
   private static Bytes name(Bytes prefix, MemberId id) {

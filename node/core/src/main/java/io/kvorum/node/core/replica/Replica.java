@@ -1,8 +1,8 @@
 package io.kvorum.node.core.replica;
 
-import io.kvorum.node.core.Invariant;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.CommandCodec;
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.Envelope;
 import io.kvorum.node.core.raft.Leadership;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// One thread drives it: it gives all inputs that wait, in any order, then calls [#advance] once.
 /// Inputs only note what happened or hand it to consensus; `advance` proposes what waits as one
 /// batch, starts a read round, and carries out the Readies that consensus produces. All effects go
-/// through the ports [Stages], [Outbox], [Answers] and [ReplicaEvents].
+/// through the ports [Stages], [PeerSender], [Answers] and [ReplicaEvents].
 ///
 /// A caller's command takes this way: [#accept] queues it, `advance` appends it to the leader's log
 /// or forwards it to the leader, and when its entry is committed here the apply stage gets it
@@ -59,16 +59,16 @@ public final class Replica {
   private final Raft raft;
   private final RequestIds ids;
   private final Stages stages;
-  private final Outbox outbox;
+  private final PeerSender outbox;
   private final Answers answers;
   private final ReplicaEvents events;
   private final Publication publication;
   private final long session;
 
   private final Proposals proposals = new Proposals();
-  private final ReadRounds reads = new ReadRounds();
+  private final PendingReads reads = new PendingReads();
   private final PeerContacts contacts = new PeerContacts();
-  private final ForwardGuard forwards = new ForwardGuard();
+  private final ForwardDeduplicator forwards = new ForwardDeduplicator();
   private final ArrayDeque<Move> moves = new ArrayDeque<>();
   private final ArrayDeque<Unsent> unsent = new ArrayDeque<>();
 
@@ -129,7 +129,7 @@ public final class Replica {
       Cluster cluster, long applied, int featureLevel, MemberRecord.Attributes attributes) {}
 
   /// What a replica acts on.
-  public record Ports(Stages stages, Outbox outbox, Answers answers, ReplicaEvents events) {}
+  public record Ports(Stages stages, PeerSender outbox, Answers answers, ReplicaEvents events) {}
 
   public Replica(ReplicaConfig config, Raft raft, RequestIds ids, Start start, Ports ports) {
     this.config = config;
@@ -509,7 +509,7 @@ public final class Replica {
     if (dutyUnderWay || !raft.isLeader()) {
       return;
     }
-    LeaderDuties.next(cluster, featureLevel)
+    VersionUpgrades.next(cluster, featureLevel)
         .ifPresent(command -> {
           dutyUnderWay = true;
           proposeOwn(command, leadership.term(), OwnRequest.Purpose.DUTY);

@@ -1,5 +1,14 @@
 package io.kvorum.node.core.kv;
 
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.codec.ByteWriter;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.AuthCommand;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.V2Command;
+
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -64,7 +73,7 @@ public final class AnyCommands {
   /// refused, so there are few.
   private boolean isWanted(Command command) {
     return switch (command) {
-      case Command.MemberAttributes attributes -> attributes.featureLevel() <= Kv.MAX_FEATURE_LEVEL;
+      case Command.MemberAttributes attributes -> attributes.featureLevel() <= KvStateMachine.MAX_FEATURE_LEVEL;
       case Command.AlarmRequest alarm ->
           alarm.action() != Alarm.Action.ACTIVATE || random.nextInt(10) == 0;
       default -> true;
@@ -75,7 +84,7 @@ public final class AnyCommands {
     var bytes = new byte[random.nextInt(40)];
     random.nextBytes(bytes);
     if (bytes.length > 0 && random.nextBoolean()) {
-      bytes[0] = (byte) (1 + random.nextInt(Kv.MAX_FEATURE_LEVEL));
+      bytes[0] = (byte) (1 + random.nextInt(KvStateMachine.MAX_FEATURE_LEVEL));
     }
     return bytes;
   }

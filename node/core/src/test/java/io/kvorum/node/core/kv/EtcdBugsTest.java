@@ -1,5 +1,16 @@
 package io.kvorum.node.core.kv;
 
+import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.Compaction;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Operation;
+import io.kvorum.node.core.kv.model.Quota;
+import io.kvorum.node.core.kv.read.ReadView;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Seeds;
@@ -31,7 +42,7 @@ final class EtcdBugsTest {
   @Test
   void issue13766_appliedIndexAndData_areOneWrite() {
     var store = new MemoryStore();
-    Kv kv = Kv.open(store);
+    KvStateMachine kv = KvStateMachine.open(store);
     Bytes megabyte = Bytes.wrap(new byte[1 << 20]);
     for (int batch = 0; batch < 3; batch++) {
       var entries = new ArrayList<Committed>();
@@ -44,8 +55,8 @@ final class EtcdBugsTest {
     Seeds.forEach(
         SEEDS,
         random -> {
-          Kv found = Kv.open(store.crash(random));
-          try (View view = found.view()) {
+          KvStateMachine found = KvStateMachine.open(store.crash(random));
+          try (ReadView view = found.view()) {
             assertThat(view.revision()).isEqualTo(found.appliedIndex() + 1);
             assertThat(view.keys()).isEqualTo(found.appliedIndex());
           }
@@ -60,7 +71,7 @@ final class EtcdBugsTest {
 
   private static void compactAndCrash(RandomGenerator random) {
     var store = new MemoryStore();
-    Kv kv = Kv.open(store);
+    KvStateMachine kv = KvStateMachine.open(store);
     var log = new ArrayList<Committed>();
     for (int i = 0; i < 10; i++) {
       log.add(put(log.size() + 1, "k" + i, Bytes.utf8("v")));
@@ -78,12 +89,12 @@ final class EtcdBugsTest {
         store.flush();
       }
     }
-    Kv found = Kv.open(store.crash(random));
-    try (View view = found.view()) {
+    KvStateMachine found = KvStateMachine.open(store.crash(random));
+    try (ReadView view = found.view()) {
       assertThat(view.revision()).isEqualTo(revision);
       assertThat(view.compactRevision()).isEqualTo(revision);
     }
-    View next = found.apply(List.of(put(log.size() + 1, "new", Bytes.EMPTY))).view();
+    ReadView next = found.apply(List.of(put(log.size() + 1, "new", Bytes.EMPTY))).view();
     assertThat(next.revision()).isEqualTo(revision + 1);
     next.close();
   }

@@ -1,5 +1,24 @@
 package io.kvorum.node.core.kv;
 
+import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.apply.ApplyBounds;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.Compaction;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Event;
+import io.kvorum.node.core.kv.model.EventQuery;
+import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.read.HistoryWalkTest;
+import io.kvorum.node.core.kv.read.PageCounts;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.AppliedState;
+import io.kvorum.node.core.kv.store.PartialEntry;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Seeds;
@@ -21,7 +40,7 @@ final class KvRandomTest {
         random -> {
           var slow = new SlowKv();
           var store = new MemoryStore();
-          Kv kv = Kv.open(store, bounds(random));
+          KvStateMachine kv = KvStateMachine.open(store, bounds(random));
           var commands = new RandomCommands(random);
           var compaction = new Compaction(store);
           var counts = new PageCounts();
@@ -41,7 +60,7 @@ final class KvRandomTest {
             if (random.nextInt(5) == 0) {
               compaction.step(1 + random.nextInt(10));
             }
-            try (View view = applied.view()) {
+            try (ReadView view = applied.view()) {
               RangeQuery query = commands.query(slow.revision());
               assertThat(view.range(query, counts)).as("%s", query).isEqualTo(slow.range(query));
               assertThat(view.keys()).isEqualTo(slow.at(slow.revision()).size());
@@ -58,7 +77,7 @@ final class KvRandomTest {
         : new ApplyBounds(1 + random.nextInt(300), random.nextInt(5_000), 1 << 20);
   }
 
-  private static void events(View view, SlowKv slow, RandomGenerator random) {
+  private static void events(ReadView view, SlowKv slow, RandomGenerator random) {
     long from = random.nextLong(Math.max(0, slow.compactRevision()), slow.revision() + 1);
     var bounds = new EventQuery.Bounds(1 + random.nextInt(5), 1 << 20, 1 + random.nextInt(20));
     List<Event> seen = new ArrayList<>();
@@ -104,7 +123,7 @@ final class KvRandomTest {
         8,
         random -> {
           List<Committed> log = log(random);
-          Kv plain = Kv.open(new MemoryStore());
+          KvStateMachine plain = KvStateMachine.open(new MemoryStore());
           List<Outcome> outcomes = new ArrayList<>();
           for (Committed entry : log) {
             Applied applied = plain.apply(List.of(entry));
@@ -113,7 +132,7 @@ final class KvRandomTest {
           }
           var store = new MemoryStore();
           ApplyBounds bounds = bounds(random);
-          Kv kv = Kv.open(store, bounds);
+          KvStateMachine kv = KvStateMachine.open(store, bounds);
           while (kv.appliedIndex() < log.size()) {
             int from = (int) Math.max(0, kv.appliedIndex() - random.nextInt(3));
             int to = Math.min(log.size(), (int) kv.appliedIndex() + 1 + random.nextInt(40));
@@ -129,7 +148,7 @@ final class KvRandomTest {
             applied.view().close();
             new Compaction(store).step(1 + random.nextInt(30));
             if (random.nextInt(4) == 0) {
-              try (View view = kv.view()) {
+              try (ReadView view = kv.view()) {
                 HistoryWalkTest.assertWalksAgree(view);
               }
             }
@@ -137,16 +156,16 @@ final class KvRandomTest {
               case 0 -> store.flush();
               case 1 -> {
                 store = store.crash(random);
-                long persisted = State.persisted(store).appliedIndex();
-                boolean midway = Unfinished.read(store.latest()) != null;
-                kv = Kv.open(store, bounds);
+                long persisted = AppliedState.persisted(store).appliedIndex();
+                boolean midway = PartialEntry.read(store.latest()) != null;
+                kv = KvStateMachine.open(store, bounds);
                 assertThat(kv.appliedIndex()).isEqualTo(midway ? persisted + 1 : persisted);
               }
               default -> {}
             }
           }
-          try (View one = plain.view();
-              View other = kv.view()) {
+          try (ReadView one = plain.view();
+              ReadView other = kv.view()) {
             assertThat(other.hash(0)).isEqualTo(one.hash(0));
             assertThat(other.leases()).isEqualTo(one.leases());
             RangeQuery all = RangeQuery.of(KvScript.bytes("\0"), KvScript.bytes("\0"));
@@ -164,11 +183,11 @@ final class KvRandomTest {
         8,
         random -> {
           var store = new MemoryStore();
-          Kv kv = Kv.open(store);
+          KvStateMachine kv = KvStateMachine.open(store);
           var hashes = new TreeMap<Long, Integer>();
           long compacted = -1;
           for (Committed entry : log(random)) {
-            try (View view = kv.apply(List.of(entry)).view()) {
+            try (ReadView view = kv.apply(List.of(entry)).view()) {
               if (view.compactRevision() != compacted) {
                 compacted = view.compactRevision();
                 hashes.clear();
@@ -184,7 +203,7 @@ final class KvRandomTest {
         });
   }
 
-  private static int hash(View view, long revision) {
+  private static int hash(ReadView view, long revision) {
     return ((Outcome.Hashed) view.hash(revision)).hash();
   }
 

@@ -1,5 +1,38 @@
 package io.kvorum.node.core.kv;
 
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.Compaction;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.auth.Access;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.auth.AuthRole;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.AuthCommand;
+import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.CommandCheck;
+import io.kvorum.node.core.kv.model.Compare;
+import io.kvorum.node.core.kv.model.Event;
+import io.kvorum.node.core.kv.model.EventQuery;
+import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.kv.model.KeyValue;
+import io.kvorum.node.core.kv.model.NamedRecord;
+import io.kvorum.node.core.kv.model.Operation;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.Permission;
+import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.model.RangeResult;
+import io.kvorum.node.core.kv.model.RecordChange;
+import io.kvorum.node.core.kv.model.RecordNames;
+import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.read.PageCounts;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.KvStore;
+
 import io.kvorum.testkit.Golden;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -49,8 +82,8 @@ public final class KvScript implements Golden.Interpreter {
 
   private final Home home;
   private KvStore store;
-  private Kv kv;
-  private View view;
+  private KvStateMachine kv;
+  private ReadView view;
   private final PageCounts counts = new PageCounts();
   private String as = "nobody";
   private final List<byte[]> log = new ArrayList<>();
@@ -58,7 +91,7 @@ public final class KvScript implements Golden.Interpreter {
   public KvScript(Home home) {
     this.home = home;
     store = home.open();
-    kv = Kv.open(store);
+    kv = KvStateMachine.open(store);
     view = kv.view();
   }
 
@@ -112,7 +145,7 @@ public final class KvScript implements Golden.Interpreter {
       }
       return CommandCheck.refusal(txn, MAX_TXN_OPERATIONS)
           .map(KvScript::show)
-          .orElseGet(() -> show(view.txn(txn, counts, AnswerRoom.ENDLESS)));
+          .orElseGet(() -> show(view.txn(txn, counts, ResponseBudget.ENDLESS)));
     }
     return batch(List.of(txn));
   }
@@ -133,7 +166,7 @@ public final class KvScript implements Golden.Interpreter {
     var text = new StringBuilder("enabled " + accounts.enabled());
     text.append(", auth revision ").append(accounts.revision());
     accounts.users().forEach(user -> text.append("\n  ").append(user));
-    for (Role role : accounts.roles()) {
+    for (AuthRole role : accounts.roles()) {
       text.append("\n  ").append(role.name());
       for (Permission granted : role.permissions()) {
         text.append("\n    ").append(granted.type()).append(" ").append(text(granted.key()));
@@ -200,7 +233,7 @@ public final class KvScript implements Golden.Interpreter {
       store.flush();
     }
     store = home.crash(store);
-    kv = Kv.open(store);
+    kv = KvStateMachine.open(store);
     long recovered = kv.appliedIndex();
     view = kv.view();
     var missing = new ArrayList<Committed>();
@@ -213,14 +246,14 @@ public final class KvScript implements Golden.Interpreter {
 
   private String keysOf(Golden.Case command) {
     var attached =
-        (Outcome.Attached) view.attached(number(command.args().get(0)), AnswerRoom.ENDLESS);
+        (Outcome.Attached) view.attached(number(command.args().get(0)), ResponseBudget.ENDLESS);
     return " keys " + attached.keys();
   }
 
   private String records() {
     var lines = new ArrayList<String>();
     for (NamedRecord record : view.records(Bytes.EMPTY)) {
-      boolean isAttributes = record.name().toString().startsWith(Records.ATTRIBUTES.toString());
+      boolean isAttributes = record.name().toString().startsWith(RecordNames.ATTRIBUTES.toString());
       lines.add(
           record.name()
               + " = "

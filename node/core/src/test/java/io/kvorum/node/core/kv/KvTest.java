@@ -1,9 +1,27 @@
 package io.kvorum.node.core.kv;
 
+import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.Compaction;
+import io.kvorum.node.core.kv.apply.FeatureLevelException;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.model.RecordChange;
+import io.kvorum.node.core.kv.read.PageCounts;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.AppliedState;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.Rows;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -11,7 +29,7 @@ import org.junit.jupiter.api.Test;
 final class KvTest {
 
   private final MemoryStore store = new MemoryStore();
-  private final Kv kv = Kv.open(store);
+  private final KvStateMachine kv = KvStateMachine.open(store);
 
   private static Committed entry(long index, Command command) {
     return new Committed.CommandEntry(index, 1, CommandCodec.encode(index, command));
@@ -71,19 +89,19 @@ final class KvTest {
 
   @Test
   void featureLevelAboveOurs_stopsBeforeAnythingIsApplied() {
-    var higher = new Command.FeatureLevel(Kv.MAX_FEATURE_LEVEL + 1);
+    var higher = new Command.FeatureLevel(KvStateMachine.MAX_FEATURE_LEVEL + 1);
     assertThatThrownBy(() -> kv.apply(List.of(put(1, "a"), entry(2, higher))))
         .isInstanceOf(FeatureLevelException.class)
         .hasMessageContaining("run a newer version");
-    assertThat(Kv.open(store).appliedIndex()).isZero();
+    assertThat(KvStateMachine.open(store).appliedIndex()).isZero();
   }
 
   @Test
   void storeOfAHigherFeatureLevel_isNotOpened() {
     KvStore.Batch batch = store.newBatch();
-    new State(1, 1, 1, -1, Kv.MAX_FEATURE_LEVEL + 1, 0).write(batch);
+    new AppliedState(1, 1, 1, -1, KvStateMachine.MAX_FEATURE_LEVEL + 1, 0).write(batch);
     store.write(batch);
-    assertThatThrownBy(() -> Kv.open(store)).isInstanceOf(FeatureLevelException.class);
+    assertThatThrownBy(() -> KvStateMachine.open(store)).isInstanceOf(FeatureLevelException.class);
   }
 
   @Test
@@ -102,7 +120,7 @@ final class KvTest {
 
   @Test
   void view_staysWhatItIs_untilItsLastReaderIsGone() {
-    View before = kv.apply(List.of(put(1, "a"))).view();
+    ReadView before = kv.apply(List.of(put(1, "a"))).view();
     assertThat(before.maybeRetain()).isTrue();
     before.close();
     kv.apply(List.of(put(2, "b"), entry(3, new Command.Compact(3)))).view().close();
@@ -116,7 +134,7 @@ final class KvTest {
 
   @Test
   void bytesInUse_growWithEachVersion_andShrinkWithTheirRemoval() {
-    View view = kv.view();
+    ReadView view = kv.view();
     long empty = view.bytesInUse();
     for (int i = 1; i <= 100; i++) {
       view =
@@ -139,7 +157,7 @@ final class KvTest {
     for (int i = 1; i <= 10_000; i++) {
       puts.add(put(i, "k%05d".formatted(i)));
     }
-    View view = kv.apply(puts).view();
+    ReadView view = kv.apply(puts).view();
     RangeQuery all = RangeQuery.of(Bytes.utf8("k"), Bytes.utf8("l"));
     assertThat(view.maxRowsOf(RangeQuery.of(Bytes.utf8("k00001")))).isEqualTo(1);
     assertThat(view.maxRowsOf(all)).isEqualTo(10_000);

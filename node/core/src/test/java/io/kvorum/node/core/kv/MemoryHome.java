@@ -1,5 +1,8 @@
 package io.kvorum.node.core.kv;
 
+import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.store.KvStore;
+
 /// A home for scripts whose store is in memory.
 final class MemoryHome implements KvScript.Home {
 

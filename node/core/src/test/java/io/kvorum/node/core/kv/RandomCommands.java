@@ -1,5 +1,12 @@
 package io.kvorum.node.core.kv;
 
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.CommandCheck;
+import io.kvorum.node.core.kv.model.Compare;
+import io.kvorum.node.core.kv.model.Operation;
+import io.kvorum.node.core.kv.model.RangeQuery;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;

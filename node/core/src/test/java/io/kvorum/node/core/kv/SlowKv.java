@@ -1,5 +1,17 @@
 package io.kvorum.node.core.kv;
 
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Compare;
+import io.kvorum.node.core.kv.model.Event;
+import io.kvorum.node.core.kv.model.KeyFilter;
+import io.kvorum.node.core.kv.model.KeyValue;
+import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.kv.model.Operation;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.model.RangeResult;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -2,13 +2,13 @@ package io.kvorum.node.core.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.kv.Applied;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.CommandCodec;
-import io.kvorum.node.core.kv.Committed;
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.MemoryStore;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.read.ReadView;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class LessorTest {
-  private final Kv kv = Kv.open(new MemoryStore());
+  private final KvStateMachine kv = KvStateMachine.open(new MemoryStore());
   private final AtomicLong now = new AtomicLong();
 
   private void apply(Command command) {
@@ -49,12 +49,12 @@ class LessorTest {
   void leaseGrantedAnewBehindASnapshotRunsForItsOwnTime() {
     apply(new Command.LeaseGrant(7, 5));
     Lessor lessor;
-    try (View view = kv.view()) {
+    try (ReadView view = kv.view()) {
       lessor = new Lessor(LeaseSettings.standard(100, 10), view, now.get());
     }
     apply(new Command.LeaseRevoke(7));
     apply(new Command.LeaseGrant(7, 3_600));
-    try (View view = kv.view()) {
+    try (ReadView view = kv.view()) {
       lessor.restored(view, now.get());
     }
     lead(lessor, 2);
@@ -73,7 +73,7 @@ class LessorTest {
     for (int round = 1; round <= 200; round++) {
       apply(new Command.LeaseGrant(round, 60));
       Lessor lessor;
-      try (View view = kv.view()) {
+      try (ReadView view = kv.view()) {
         lessor = new Lessor(LeaseSettings.standard(100, 10), view, now.get());
       }
       lead(lessor, 1);
@@ -105,7 +105,7 @@ class LessorTest {
   void renewal_afterAPause_waitsForAQuorum() {
     apply(new Command.LeaseGrant(7, 5));
     Lessor lessor;
-    try (View view = kv.view()) {
+    try (ReadView view = kv.view()) {
       lessor = new Lessor(LeaseSettings.standard(100, 10), view, now.get());
     }
     assertThat(lessor.renew(7, now.get(), 0)).isInstanceOf(Lessor.Renewed.NotLeading.class);
@@ -123,7 +123,7 @@ class LessorTest {
   void renewal_behindALateTick_waitsForTheSameQuorum() {
     apply(new Command.LeaseGrant(7, 3_600));
     Lessor lessor;
-    try (View view = kv.view()) {
+    try (ReadView view = kv.view()) {
       lessor = new Lessor(LeaseSettings.standard(100, 10), view, now.get());
     }
     lessor.lead(1, now.get());
@@ -159,7 +159,7 @@ class LessorTest {
   void renewal_whileItsRestIsBeingNoted_isToldToTakeThatBack() {
     apply(new Command.LeaseGrant(7, 3_600));
     Lessor lessor;
-    try (View view = kv.view()) {
+    try (ReadView view = kv.view()) {
       lessor = new Lessor(LeaseSettings.standard(100, 10), view, now.get());
     }
     lead(lessor, 1);
@@ -176,7 +176,7 @@ class LessorTest {
     apply(new Command.LeaseGrant(7, 3_600));
     apply(new Command.LeaseCheckpoint(List.of(new Command.LeaseCheckpoint.Remaining(7, 10))));
     Lessor lessor;
-    try (View view = kv.view()) {
+    try (ReadView view = kv.view()) {
       lessor = new Lessor(LeaseSettings.standard(100, 10), view, now.get());
     }
     lessor.lead(2, now.get());
@@ -213,7 +213,7 @@ class LessorTest {
   void issue15247_revocationsBelongToTheirTerm() {
     apply(new Command.LeaseGrant(7, 5));
     Lessor lessor;
-    try (View view = kv.view()) {
+    try (ReadView view = kv.view()) {
       lessor = new Lessor(LeaseSettings.standard(100, 10), view, now.get());
     }
     lead(lessor, 3);
@@ -237,7 +237,7 @@ class LessorTest {
     apply(new Command.LeaseGrant(7, 3_600));
     Lessor lessor;
     Lessor next;
-    try (View view = kv.view()) {
+    try (ReadView view = kv.view()) {
       lessor = new Lessor(LeaseSettings.standard(100, 10), view, now.get());
       next = new Lessor(LeaseSettings.standard(100, 10), view, now.get());
     }
@@ -253,7 +253,7 @@ class LessorTest {
     lead(next, 3);
     assertThat(next.left(7, now.get()))
         .hasValueSatisfying(left -> assertThat(left.leftSeconds()).isBetween(2_990L, 3_005L));
-    try (View view = kv.view()) {
+    try (ReadView view = kv.view()) {
       var restarted = new Lessor(LeaseSettings.standard(100, 10), view, now.get());
       lead(restarted, 4);
       assertThat(restarted.left(7, now.get()))

@@ -1,5 +1,7 @@
 package io.kvorum.node.core.log;
 
+import io.kvorum.node.core.fakes.SimulatedDisk;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,7 @@
 package io.kvorum.node.core.log;
 
+import io.kvorum.node.core.fakes.SimulatedDisk;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.core.raft.Entry;

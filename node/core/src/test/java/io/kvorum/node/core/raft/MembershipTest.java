@@ -3,7 +3,7 @@ package io.kvorum.node.core.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

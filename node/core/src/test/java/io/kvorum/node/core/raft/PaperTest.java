@@ -1,9 +1,11 @@
 package io.kvorum.node.core.raft;
 
+import io.kvorum.node.core.fakes.MemoryLog;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;

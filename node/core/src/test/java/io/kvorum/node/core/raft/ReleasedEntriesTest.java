@@ -1,5 +1,7 @@
 package io.kvorum.node.core.raft;
 
+import io.kvorum.node.core.fakes.MemoryLog;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;

@@ -3,17 +3,17 @@ package io.kvorum.node.core.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.core.kv.AnyCommands;
-import io.kvorum.node.core.kv.ApplyBounds;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.CommandCodec;
-import io.kvorum.node.core.kv.Committed;
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.KvStore;
-import io.kvorum.node.core.kv.MemoryStore;
-import io.kvorum.node.core.kv.NamedRecord;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.apply.ApplyBounds;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.model.NamedRecord;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.lease.LeaseSettings;
 import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.core.raft.Entry;
@@ -77,10 +77,10 @@ final class AnyLogTest {
     var log = new ArrayList<Entry>();
     for (long id = 1; id <= FOUNDERS; id++) {
       var attributes =
-          new Command.MemberAttributes(id, "m" + id, List.of(), "3.6.0", Kv.MAX_FEATURE_LEVEL);
+          new Command.MemberAttributes(id, "m" + id, List.of(), "3.6.0", KvStateMachine.MAX_FEATURE_LEVEL);
       log.add(entry(log, EntryType.COMMAND, CommandCodec.encode(id, attributes)));
     }
-    int level = random.nextInt(4) > 0 ? Kv.MAX_FEATURE_LEVEL : 1;
+    int level = random.nextInt(4) > 0 ? KvStateMachine.MAX_FEATURE_LEVEL : 1;
     log.add(entry(log, EntryType.COMMAND, CommandCodec.encode(9, new Command.FeatureLevel(level))));
     var commands = new AnyCommands(random);
     while (log.size() < ENTRIES) {
@@ -129,15 +129,15 @@ final class AnyLogTest {
   private static final class Member {
     private final ApplyBounds bounds;
     private MemoryStore store = new MemoryStore();
-    private Kv kv;
-    private Applier applier;
+    private KvStateMachine kv;
+    private EntryApplier applier;
     private Membership membership;
     private Lessor lessor;
     private long now = 1L << 50;
 
     Member(ApplyBounds bounds) {
       this.bounds = bounds;
-      kv = Kv.open(store, bounds);
+      kv = KvStateMachine.open(store, bounds);
       List<MemberRecord> founders =
           LongStream.rangeClosed(1, FOUNDERS)
               .mapToObj(id ->
@@ -155,9 +155,9 @@ final class AnyLogTest {
     }
 
     private void start() {
-      applier = new Applier(kv, read());
+      applier = new EntryApplier(kv, read());
       membership = applier.cluster().membership();
-      try (View view = kv.view()) {
+      try (ReadView view = kv.view()) {
         lessor = new Lessor(LeaseSettings.standard(100, 10), view, now);
       }
       lessor.lead(TERM, now);
@@ -165,7 +165,7 @@ final class AnyLogTest {
 
     void restart(RandomGenerator random) {
       store = store.crash(random);
-      kv = Kv.open(store, bounds);
+      kv = KvStateMachine.open(store, bounds);
       start();
     }
 
@@ -174,13 +174,13 @@ final class AnyLogTest {
     }
 
     List<Answer> apply(List<Entry> entries) {
-      Applier.Batch batch = applier.apply(entries);
+      EntryApplier.Batch batch = applier.apply(entries);
       AppliedReport report = batch.report();
       if (report != null) {
         for (MembershipChange change : report.changes()) {
           membership = membership.after(change);
         }
-        assertThat(LeaderDuties.next(report.cluster(), report.featureLevel())).isNotNull();
+        assertThat(VersionUpgrades.next(report.cluster(), report.featureLevel())).isNotNull();
       }
       assertThat(membership).isEqualTo(cluster().membership());
       assertThat(read()).isEqualTo(cluster());
@@ -192,7 +192,7 @@ final class AnyLogTest {
     }
 
     private Cluster read() {
-      try (View view = kv.view()) {
+      try (ReadView view = kv.view()) {
         return Cluster.read(
             new Cluster.RecordSource() {
               @Override

@@ -2,10 +2,10 @@ package io.kvorum.node.core.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.CommandCodec;
-import io.kvorum.node.core.kv.Outcome;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.HardState;
 import io.kvorum.node.core.raft.Leadership;
@@ -41,7 +41,7 @@ final class ReplicaTest {
   private record Named(String name) implements Caller {}
 
   /// Stages that keep what they are given: the log at once, the rest for ever.
-  private static final class Kept implements Stages, LogView, Outbox, ReplicaEvents {
+  private static final class Kept implements Stages, LogView, PeerSender, ReplicaEvents {
     final List<Entry> log = new ArrayList<>();
 
     @Override

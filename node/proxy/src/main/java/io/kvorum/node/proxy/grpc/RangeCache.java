@@ -2,9 +2,9 @@ package io.kvorum.node.proxy.grpc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.IntervalIndex;
-import io.kvorum.node.core.kv.KeyRange;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.IntervalIndex;
+import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import java.util.ArrayList;
 import java.util.Iterator;

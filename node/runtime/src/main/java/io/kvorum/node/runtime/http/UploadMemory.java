@@ -1,6 +1,6 @@
 package io.kvorum.node.runtime.http;
 
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;

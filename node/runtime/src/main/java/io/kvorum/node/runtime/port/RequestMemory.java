@@ -1,6 +1,6 @@
 package io.kvorum.node.runtime.port;
 
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// The memory budget for large requests, shared by all connections. A request is charged from its

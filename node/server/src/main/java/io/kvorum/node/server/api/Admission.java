@@ -1,10 +1,10 @@
 package io.kvorum.node.server.api;
 
-import io.kvorum.node.core.kv.Alarm;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.CommandCodec;
-import io.kvorum.node.core.kv.Identity;
-import io.kvorum.node.core.kv.Quota;
+import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.model.Quota;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;

@@ -1,8 +1,8 @@
 package io.kvorum.node.server.api;
 
-import io.kvorum.node.core.Invariant;
-import io.kvorum.node.core.kv.AuthRefusal;
-import io.kvorum.node.core.kv.Outcome;
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.MembershipRefusal;
 import io.kvorum.node.runtime.rpc.ApiError;

@@ -1,10 +1,10 @@
 package io.kvorum.node.server.api;
 
-import io.kvorum.node.core.kv.Accounts;
-import io.kvorum.node.core.kv.Alarm;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.PageCounts;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.read.PageCounts;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.server.stage.PendingCall;
@@ -35,7 +35,7 @@ public interface Backend {
   Cluster cluster();
 
   /// The state behind the last batch, retained for the caller, who closes it.
-  View retainView();
+  ReadView retainView();
 
   /// The revision of the state behind the last batch.
   long revision();

@@ -1,10 +1,10 @@
 package io.kvorum.node.server.api;
 
 import io.grpc.Context;
-import io.kvorum.node.core.kv.Access;
-import io.kvorum.node.core.kv.Accounts;
-import io.kvorum.node.core.kv.AuthRefusal;
-import io.kvorum.node.core.kv.Identity;
+import io.kvorum.node.core.kv.auth.Access;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

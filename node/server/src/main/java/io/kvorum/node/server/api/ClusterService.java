@@ -1,7 +1,7 @@
 package io.kvorum.node.server.api;
 
 import io.grpc.stub.StreamObserver;
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Cluster;

@@ -1,14 +1,14 @@
 package io.kvorum.node.server.api;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.Compare;
-import io.kvorum.node.core.kv.Operation;
-import io.kvorum.node.core.kv.RangeQuery;
-import io.kvorum.node.core.kv.RangeQuery.RevisionFilter;
-import io.kvorum.node.core.kv.RangeQuery.SortOrder;
-import io.kvorum.node.core.kv.RangeQuery.SortTarget;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Compare;
+import io.kvorum.node.core.kv.model.Operation;
+import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.model.RangeQuery.RevisionFilter;
+import io.kvorum.node.core.kv.model.RangeQuery.SortOrder;
+import io.kvorum.node.core.kv.model.RangeQuery.SortTarget;
 import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;

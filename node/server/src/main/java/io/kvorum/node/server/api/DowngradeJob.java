@@ -1,8 +1,8 @@
 package io.kvorum.node.server.api;
 
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.RecordChange;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.RecordChange;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.DowngradeRequest;
 import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.Optional;
@@ -32,7 +32,7 @@ public final class DowngradeJob {
   }
 
   /// The version that is gone back to, such as 3.5.0, if there is a job.
-  public static Optional<String> target(View view) {
+  public static Optional<String> target(ReadView view) {
     return view.record(RECORD).map(Bytes::toString);
   }
 

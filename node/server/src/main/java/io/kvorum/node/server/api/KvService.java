@@ -3,16 +3,16 @@ package io.kvorum.node.server.api;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.node.core.Invariant;
-import io.kvorum.node.core.kv.Access;
-import io.kvorum.node.core.kv.AnswerRoom;
-import io.kvorum.node.core.kv.AuthRefusal;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.CommandCheck;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.RangeQuery;
-import io.kvorum.node.core.kv.TxnWork;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.auth.Access;
+import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.CommandCheck;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.model.TxnWork;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.CompactionResponse;
@@ -65,7 +65,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     var read =
         new ViewRead<>(backend, client) {
           @Override
-          protected long maxRows(View view) {
+          protected long maxRows(ReadView view) {
             return view.maxRowsOf(query);
           }
 
@@ -75,12 +75,12 @@ public final class KvService extends KVGrpc.KVImplBase {
           }
 
           @Override
-          protected @Nullable AuthRefusal refusal(Access access, View view) {
+          protected @Nullable AuthRefusal refusal(Access access, ReadView view) {
             return access.query(query);
           }
 
           @Override
-          protected Outcome read(View view, AnswerRoom room) {
+          protected Outcome read(ReadView view, ResponseBudget room) {
             return view.range(query, backend.pageCounts(), room);
           }
 
@@ -221,7 +221,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     var read =
         new ViewRead<>(backend, client) {
           @Override
-          protected long maxRows(View view) {
+          protected long maxRows(ReadView view) {
             return view.maxRowsOf(txn);
           }
 
@@ -231,12 +231,12 @@ public final class KvService extends KVGrpc.KVImplBase {
           }
 
           @Override
-          protected @Nullable AuthRefusal refusal(Access access, View view) {
+          protected @Nullable AuthRefusal refusal(Access access, ReadView view) {
             return access.readOnly(txn);
           }
 
           @Override
-          protected Outcome read(View view, AnswerRoom room) {
+          protected Outcome read(ReadView view, ResponseBudget room) {
             return view.txn(txn, backend.pageCounts(), room);
           }
 
@@ -316,7 +316,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     if (!call.isOpen()) {
       return;
     }
-    try (View view = backend.retainView()) {
+    try (ReadView view = backend.retainView()) {
       ApiError refusal = credentials.caller().refusal(view.accounts(), Access::anybody);
       if (refusal != null) {
         call.fail(refusal);

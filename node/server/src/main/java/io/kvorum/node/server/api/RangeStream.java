@@ -1,12 +1,12 @@
 package io.kvorum.node.server.api;
 
 import io.grpc.stub.ServerCallStreamObserver;
-import io.kvorum.node.core.Invariant;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.RangeQuery;
-import io.kvorum.node.core.kv.RangeResult;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.model.RangeResult;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.etcd.RangeRequest;
@@ -118,7 +118,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
 
   /// Sends the next piece; false if it was the last one.
   private boolean sendPiece() {
-    try (View view = backend.retainView()) {
+    try (ReadView view = backend.retainView()) {
       ApiError refusal =
           total < 0 ? caller.refusal(view.accounts(), access -> access.query(rest)) : null;
       if (refusal != null) {
@@ -138,7 +138,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
   }
 
   /// Reads fewer keys than meant when they are larger than those before; a single key always.
-  private Outcome piece(View view, RangeQuery query) {
+  private Outcome piece(ReadView view, RangeQuery query) {
     while (true) {
       RangeQuery page = query.withLimit(Math.min(keys, limit - sent));
       if (keys == 1) {

@@ -1,7 +1,7 @@
 package io.kvorum.node.server.api;
 
-import io.kvorum.node.core.Invariant;
-import io.kvorum.node.core.kv.AnswerRoom;
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.function.Predicate;
 
@@ -82,7 +82,7 @@ public final class ResponseMemory {
   }
 
   /// What one answer takes. It is read on one thread and may end on another.
-  public final class Share implements AnswerRoom, AutoCloseable {
+  public final class Share implements ResponseBudget, AutoCloseable {
     /// Bytes that the answer has by now.
     private long needed;
 

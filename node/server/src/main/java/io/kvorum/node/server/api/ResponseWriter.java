@@ -2,10 +2,10 @@ package io.kvorum.node.server.api;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Event;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.RangeResult;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Event;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.RangeResult;
 import io.kvorum.node.proto.etcd.DeleteRangeResponse;
 import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.node.proto.etcd.RangeResponse;
@@ -23,7 +23,7 @@ public final class ResponseWriter {
     return bytes.isEmpty() ? ByteString.EMPTY : UnsafeByteOperations.unsafeWrap(bytes.array());
   }
 
-  public static KeyValue keyValue(io.kvorum.node.core.kv.KeyValue kv) {
+  public static KeyValue keyValue(io.kvorum.node.core.kv.model.KeyValue kv) {
     return KeyValue.newBuilder()
         .setKey(bytes(kv.key()))
         .setCreateRevision(kv.createRevision())

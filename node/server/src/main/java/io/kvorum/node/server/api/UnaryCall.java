@@ -2,7 +2,7 @@ package io.kvorum.node.server.api;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.node.core.kv.Outcome;
+import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.runtime.rpc.ApiError;

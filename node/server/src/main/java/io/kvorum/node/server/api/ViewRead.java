@@ -2,11 +2,11 @@ package io.kvorum.node.server.api;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.node.core.kv.Access;
-import io.kvorum.node.core.kv.AnswerRoom;
-import io.kvorum.node.core.kv.AuthRefusal;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.auth.Access;
+import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.runtime.rpc.ApiError;
@@ -52,12 +52,12 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   }
 
   /// About so many rows are looked at.
-  protected abstract long maxRows(View view);
+  protected abstract long maxRows(ReadView view);
 
   /// What stands against the read under the accounts of the very state that is read.
-  protected abstract @Nullable AuthRefusal refusal(Access access, View view);
+  protected abstract @Nullable AuthRefusal refusal(Access access, ReadView view);
 
-  protected abstract Outcome read(View view, AnswerRoom room);
+  protected abstract Outcome read(ReadView view, ResponseBudget room);
 
   protected abstract T response(Outcome.Success success);
 
@@ -86,7 +86,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   }
 
   private void serve() {
-    View view = backend.retainView();
+    ReadView view = backend.retainView();
     if (maxRows(view) <= MAX_ROWS_ON_EVENT_LOOP) {
       serveFrom(view);
     } else if (!backend
@@ -97,7 +97,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     }
   }
 
-  private void serveFrom(View view) {
+  private void serveFrom(ReadView view) {
     try (view) {
       if (!isOpen()) {
         return;

@@ -1,9 +1,9 @@
 package io.kvorum.node.server.auth;
 
 import io.grpc.stub.StreamObserver;
-import io.kvorum.node.core.kv.Access;
-import io.kvorum.node.core.kv.Accounts;
-import io.kvorum.node.core.kv.Identity;
+import io.kvorum.node.core.kv.auth.Access;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.etcd.ResponseHeader;

@@ -1,14 +1,14 @@
 package io.kvorum.node.server.auth;
 
 import io.grpc.stub.StreamObserver;
-import io.kvorum.node.core.Invariant;
-import io.kvorum.node.core.kv.Access;
-import io.kvorum.node.core.kv.AuthCommand;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.Permission;
-import io.kvorum.node.core.kv.Role;
-import io.kvorum.node.core.kv.User;
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.auth.Access;
+import io.kvorum.node.core.kv.model.AuthCommand;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.Permission;
+import io.kvorum.node.core.kv.auth.AuthRole;
+import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.proto.etcd.AuthDisableRequest;
 import io.kvorum.node.proto.etcd.AuthDisableResponse;
@@ -318,7 +318,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
             (accounts, header) ->
                 AuthRoleListResponse.newBuilder()
                     .setHeader(header)
-                    .addAllRoles(accounts.roles().stream().map(Role::name).toList())
+                    .addAllRoles(accounts.roles().stream().map(AuthRole::name).toList())
                     .build())
         .start();
   }

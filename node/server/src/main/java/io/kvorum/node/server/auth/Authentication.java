@@ -3,7 +3,7 @@ package io.kvorum.node.server.auth;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.config.TokenSpec;
 import io.kvorum.node.server.api.Admission;
@@ -37,7 +37,7 @@ public final class Authentication implements AutoCloseable {
         };
     long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     entries =
-        new StateWaiters(timeoutNanos, System::nanoTime, View::appliedIndex, simple::heardIndex);
+        new StateWaiters(timeoutNanos, System::nanoTime, ReadView::appliedIndex, simple::heardIndex);
     interceptor = new AuthInterceptor(backend, tokens, settings.certificateNames(), entries);
   }
 

@@ -1,12 +1,12 @@
 package io.kvorum.node.server.auth;
 
 import io.grpc.stub.StreamObserver;
-import io.kvorum.node.core.Invariant;
-import io.kvorum.node.core.kv.Accounts;
-import io.kvorum.node.core.kv.AuthCommand;
-import io.kvorum.node.core.kv.AuthRefusal;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.User;
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.model.AuthCommand;
+import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;

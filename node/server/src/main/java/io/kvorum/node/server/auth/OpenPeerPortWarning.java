@@ -1,7 +1,7 @@
 package io.kvorum.node.server.auth;
 
-import io.kvorum.node.core.kv.Applied;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.server.stage.StateObserver;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,11 +19,11 @@ public final class OpenPeerPortWarning implements StateObserver {
   }
 
   @Override
-  public void restored(View view) {
+  public void restored(ReadView view) {
     look(view);
   }
 
-  private void look(View view) {
+  private void look(ReadView view) {
     boolean now = view.accounts().enabled();
     if (now && !enabled) {
       LOG.warn(

@@ -1,11 +1,11 @@
 package io.kvorum.node.server.auth;
 
-import io.kvorum.node.core.kv.Accounts;
-import io.kvorum.node.core.kv.Applied;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Identity;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.server.stage.StateObserver;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -138,7 +138,7 @@ final class SimpleTokens implements TokenProvider, StateObserver {
 
   /// Users who were known elsewhere sign in again.
   @Override
-  public void restored(View view) {
+  public void restored(ReadView view) {
     heardIndex = view.appliedIndex();
   }
 

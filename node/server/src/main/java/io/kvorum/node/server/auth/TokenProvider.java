@@ -1,9 +1,9 @@
 package io.kvorum.node.server.auth;
 
-import io.kvorum.node.core.kv.Accounts;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Identity;
-import io.kvorum.node.core.kv.Outcome;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.model.Outcome;
 
 /// Issues and resolves the tokens that users send instead of their password.
 interface TokenProvider {

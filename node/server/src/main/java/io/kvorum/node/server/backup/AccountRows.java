@@ -3,10 +3,10 @@ package io.kvorum.node.server.backup;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Permission;
-import io.kvorum.node.core.kv.Role;
-import io.kvorum.node.core.kv.User;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Permission;
+import io.kvorum.node.core.kv.auth.AuthRole;
+import io.kvorum.node.core.kv.auth.User;
 import io.kvorum.node.proto.auth.UserAddOptions;
 
 /// How etcd writes users and roles: the name, and the `authpb` message.
@@ -24,7 +24,7 @@ final class AccountRows {
         .toByteArray();
   }
 
-  static byte[] value(Role role) {
+  static byte[] value(AuthRole role) {
     var value =
         io.kvorum.node.proto.auth.Role.newBuilder().setName(ByteString.copyFromUtf8(role.name()));
     for (Permission permission : role.permissions()) {
@@ -57,10 +57,10 @@ final class AccountRows {
     }
   }
 
-  static Role role(byte[] value) {
+  static AuthRole role(byte[] value) {
     try {
       var role = io.kvorum.node.proto.auth.Role.parseFrom(value);
-      return new Role(
+      return new AuthRole(
           role.getName().toStringUtf8(),
           role.getKeyPermissionList().stream().map(AccountRows::permission).toList());
     } catch (InvalidProtocolBufferException e) {

@@ -5,7 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.node.core.bolt.BoltImage;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.SnapshotResponse;
 import io.kvorum.node.server.snapshot.StateHolder;
 import io.kvorum.node.server.status.DurationHistogram;
@@ -53,7 +53,7 @@ public final class Backups {
   }
 
   /// Streams the state of a view, which is closed when the stream ends, however it does.
-  public void send(View view, ServerCallStreamObserver<SnapshotResponse> call) {
+  public void send(ReadView view, ServerCallStreamObserver<SnapshotResponse> call) {
     if (!free.tryAcquire()) {
       view.close();
       call.onError(
@@ -69,7 +69,7 @@ public final class Backups {
     Thread.ofPlatform().name("backup").daemon().start(() -> run(view, call, wakeUp));
   }
 
-  private void run(View view, ServerCallStreamObserver<SnapshotResponse> call, Semaphore wakeUp) {
+  private void run(ReadView view, ServerCallStreamObserver<SnapshotResponse> call, Semaphore wakeUp) {
     try (view) {
       long began = System.nanoTime();
       var buckets = new EtcdBuckets(view, StateHolder.cluster(view), apiVersion).all();

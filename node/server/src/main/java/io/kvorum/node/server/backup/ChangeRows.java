@@ -2,9 +2,9 @@ package io.kvorum.node.server.backup;
 
 import io.kvorum.node.core.bolt.BoltRows;
 import io.kvorum.node.core.bolt.BoltTotals;
-import io.kvorum.node.core.kv.ChangeSizes;
-import io.kvorum.node.core.kv.HistoryWalk;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.read.ChangeSizes;
+import io.kvorum.node.core.kv.read.HistoryWalk;
+import io.kvorum.node.core.kv.read.ReadView;
 
 /// The changes in the order of history. When the current revision is above them all (revisions were
 /// skipped by a restore), an empty row holds its place, as with etcd's own tools.
@@ -15,13 +15,13 @@ final class ChangeRows implements BoltRows {
   private long last = 1;
   private boolean isOnLast;
 
-  ChangeRows(View view) {
+  ChangeRows(ReadView view) {
     walk = view.history();
     current = view.revision();
   }
 
   /// How much they are.
-  static BoltTotals totals(View view) {
+  static BoltTotals totals(ReadView view) {
     long rows = 0;
     long bytes = 0;
     long longest = 0;

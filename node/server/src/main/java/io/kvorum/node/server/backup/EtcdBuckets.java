@@ -1,11 +1,11 @@
 package io.kvorum.node.server.backup;
 
 import io.kvorum.node.core.bolt.BoltBucket;
-import io.kvorum.node.core.kv.Alarm;
-import io.kvorum.node.core.kv.Lease;
-import io.kvorum.node.core.kv.Role;
-import io.kvorum.node.core.kv.User;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.kv.auth.AuthRole;
+import io.kvorum.node.core.kv.auth.User;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.MemberRecord;
@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 /// bucket is written; everything else is in memory.
 ///
 /// @param apiVersion the etcd release whose layout this is
-record EtcdBuckets(View view, Cluster cluster, String apiVersion) {
+record EtcdBuckets(ReadView view, Cluster cluster, String apiVersion) {
 
   static final String KEY = "key";
   static final String META = "meta";
@@ -82,7 +82,7 @@ record EtcdBuckets(View view, Cluster cluster, String apiVersion) {
 
   private Map<byte[], byte[]> roles() {
     Map<byte[], byte[]> rows = rows();
-    for (Role role : view.accounts().roles()) {
+    for (AuthRole role : view.accounts().roles()) {
       rows.put(utf8(role.name()), AccountRows.value(role));
     }
     return rows;

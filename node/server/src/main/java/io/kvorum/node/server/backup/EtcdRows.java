@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.kvorum.node.core.kv.Alarm;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.HistoryWalk;
-import io.kvorum.node.core.kv.Lease;
-import io.kvorum.node.core.kv.WalkedChange;
+import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.read.HistoryWalk;
+import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.kv.read.WalkedChange;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.AlarmType;
 import io.kvorum.node.proto.mvcc.KeyValue;
@@ -157,12 +157,12 @@ final class EtcdRows {
     Bytes userKey = bytes(kv.getKey());
     if (isDeletion(key)) {
       return new HistoryWalk.Change(
-          (int) sub, true, io.kvorum.node.core.kv.KeyValue.deleted(userKey, main));
+          (int) sub, true, io.kvorum.node.core.kv.model.KeyValue.deleted(userKey, main));
     }
     return new HistoryWalk.Change(
         (int) sub,
         false,
-        new io.kvorum.node.core.kv.KeyValue(
+        new io.kvorum.node.core.kv.model.KeyValue(
             userKey,
             kv.getCreateRevision(),
             main,

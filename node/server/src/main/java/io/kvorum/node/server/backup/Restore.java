@@ -3,10 +3,10 @@ package io.kvorum.node.server.backup;
 import io.kvorum.node.core.bolt.BoltEntries;
 import io.kvorum.node.core.bolt.BoltFile;
 import io.kvorum.node.core.bolt.DamagedBoltException;
-import io.kvorum.node.core.kv.Import;
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.KvStore;
-import io.kvorum.node.core.kv.Lease;
+import io.kvorum.node.core.kv.apply.HistoryImport;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.log.LogIdentity;
 import io.kvorum.node.core.log.LogOptions;
 import io.kvorum.node.runtime.config.ExitCode;
@@ -110,7 +110,7 @@ public final class Restore {
       try {
         restored = fill(file, home.current().store());
         InitialState.found(
-            Kv.open(home.current().store()), home.current().store(), member.founders());
+            KvStateMachine.open(home.current().store()), home.current().store(), member.founders());
       } finally {
         home.close();
       }
@@ -132,7 +132,7 @@ public final class Restore {
   }
 
   private Restored fill(BoltFile file, KvStore store) {
-    var filling = new Import(store);
+    var filling = new HistoryImport(store);
     long skippedTo = addChanges(file, filling);
     Compaction found = compaction(file);
     List<Lease> leases = leases(file);
@@ -141,14 +141,14 @@ public final class Restore {
     long revision = Math.max(Math.max(filling.revision(), skippedTo), found.scheduled());
     long bumped = Math.addExact(revision, options.bumpRevision());
     long compactRevision = options.markCompacted() ? bumped : found.scheduled();
-    filling.finish(leases, bumped, new Import.Compacted(compactRevision, found.finished()));
+    filling.finish(leases, bumped, new HistoryImport.Compacted(compactRevision, found.finished()));
     return new Restored(keys, leases.size(), bumped, compactRevision);
   }
 
   /// Adds the changes.
   ///
   /// @return the highest revision that only an empty row holds, see `EtcdBuckets`
-  private static long addChanges(BoltFile file, Import filling) {
+  private static long addChanges(BoltFile file, HistoryImport filling) {
     long skippedTo = 1;
     try (BoltEntries rows = file.entries(EtcdBuckets.KEY)) {
       while (rows.next()) {
@@ -162,7 +162,7 @@ public final class Restore {
     return skippedTo;
   }
 
-  private static void addAccounts(BoltFile file, Import filling) {
+  private static void addAccounts(BoltFile file, HistoryImport filling) {
     byte[] enabled = row(file, EtcdBuckets.AUTH, EtcdBuckets.AUTH_ENABLED);
     byte[] stored = row(file, EtcdBuckets.AUTH, EtcdBuckets.AUTH_REVISION);
     if (stored != null && stored.length != Long.BYTES) {

@@ -1,6 +1,6 @@
 package io.kvorum.node.server.comparison;
 
-import io.kvorum.node.core.kv.Outcome;
+import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.raft.MemberId;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,9 +1,9 @@
 package io.kvorum.node.server.comparison;
 
-import io.kvorum.node.core.kv.Alarm;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Cluster;
@@ -148,7 +148,7 @@ public final class StateComparison {
   }
 
   private long compactRevision() {
-    try (View view = backend.retainView()) {
+    try (ReadView view = backend.retainView()) {
       return view.compactRevision();
     }
   }

@@ -1,7 +1,7 @@
 package io.kvorum.node.server.comparison;
 
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.runtime.rpc.ApiError;
@@ -65,7 +65,7 @@ public final class StateHashes implements AutoCloseable {
   }
 
   private void hash(long revision, CompletableFuture<Outcome.Hashed> hashed) {
-    try (View view = backend.retainView()) {
+    try (ReadView view = backend.retainView()) {
       if (view.hash(revision) instanceof Outcome.Hashed found) {
         hashed.complete(found);
       } else {

@@ -11,7 +11,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.http.HttpRequestHandler;

@@ -1,8 +1,8 @@
 package io.kvorum.node.server.lease;
 
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.CommandCodec;
-import io.kvorum.node.core.kv.Identity;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;

@@ -1,8 +1,8 @@
 package io.kvorum.node.server.lease;
 
-import io.kvorum.node.core.kv.Applied;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.status.MemberCounters;
@@ -34,7 +34,7 @@ public final class LeaseObserver implements StateObserver {
   }
 
   @Override
-  public void restored(View view) {
+  public void restored(ReadView view) {
     lessor.restored(view, System.nanoTime());
   }
 }

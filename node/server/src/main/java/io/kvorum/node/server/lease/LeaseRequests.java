@@ -1,7 +1,7 @@
 package io.kvorum.node.server.lease;
 
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.Command.LeaseCheckpoint.Remaining;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Command.LeaseCheckpoint.Remaining;
 import io.kvorum.node.core.lease.LeaseClock;
 import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.core.replica.Answer;

@@ -3,15 +3,15 @@ package io.kvorum.node.server.lease;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.node.core.Invariant;
-import io.kvorum.node.core.kv.Access;
-import io.kvorum.node.core.kv.AnswerRoom;
-import io.kvorum.node.core.kv.AuthRefusal;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.Lease;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.auth.Access;
+import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.model.AuthRefusal;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.proto.etcd.LeaseGrantRequest;
@@ -167,17 +167,17 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     /// A lease may have any number of keys.
     @Override
-    protected long maxRows(View view) {
+    protected long maxRows(ReadView view) {
       return Long.MAX_VALUE;
     }
 
     @Override
-    protected @Nullable AuthRefusal refusal(Access access, View view) {
+    protected @Nullable AuthRefusal refusal(Access access, ReadView view) {
       return access.readAll(request.getID(), view::allAttached);
     }
 
     @Override
-    protected Outcome read(View view, AnswerRoom room) {
+    protected Outcome read(ReadView view, ResponseBudget room) {
       return view.attached(request.getID(), room);
     }
 
@@ -215,7 +215,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       return;
     }
     ClientIdentity caller = ClientIdentity.Credentials.current().caller();
-    View view = backend.retainView();
+    ReadView view = backend.retainView();
     // There may be any number of leases and of keys that hang on them.
     boolean offered =
         backend.offerSlowRead(() -> {
@@ -245,7 +245,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   }
 
   /// Who lists leases must be able to read every key that hangs on one.
-  private static @Nullable AuthRefusal refusalOfList(Access access, View view) {
+  private static @Nullable AuthRefusal refusalOfList(Access access, ReadView view) {
     if (access.root() == null) {
       return null;
     }
@@ -327,7 +327,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       if (!backend.accounts().enabled()) {
         return null;
       }
-      try (View view = backend.retainView()) {
+      try (ReadView view = backend.retainView()) {
         return credentials
             .caller()
             .refusal(view.accounts(), access -> access.writeAll(id, view::allAttached));

@@ -2,12 +2,12 @@ package io.kvorum.node.server.maintenance;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.node.core.Invariant;
-import io.kvorum.node.core.kv.Alarm;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.RecordChange;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.RecordChange;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
@@ -102,7 +102,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   }
 
   private DowngradeJob.Decision decision(DowngradeRequest request) {
-    try (View view = backend.retainView()) {
+    try (ReadView view = backend.retainView()) {
       return DowngradeJob.decide(request, backend.cluster().version(), DowngradeJob.target(view));
     }
   }
@@ -126,7 +126,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   }
 
   private DowngradeInfo downgradeInfo() {
-    try (View view = backend.retainView()) {
+    try (ReadView view = backend.retainView()) {
       return DowngradeJob.target(view)
           .map(target ->
               DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion(target).build())
@@ -271,7 +271,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         new UnaryCall<T>(backend, client) {
           @Override
           protected void succeeded(Answer answer) {
-            View view = backend.retainView();
+            ReadView view = backend.retainView();
             boolean offered =
                 backend.offerSlowRead(() -> {
                   try (view) {

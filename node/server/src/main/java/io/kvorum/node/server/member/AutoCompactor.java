@@ -1,7 +1,7 @@
 package io.kvorum.node.server.member;
 
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.Outcome;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.server.stage.PendingCall;

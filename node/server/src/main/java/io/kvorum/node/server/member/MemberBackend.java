@@ -1,12 +1,12 @@
 package io.kvorum.node.server.member;
 
-import io.kvorum.node.core.kv.Accounts;
-import io.kvorum.node.core.kv.Alarm;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.CommandCodec;
-import io.kvorum.node.core.kv.Identity;
-import io.kvorum.node.core.kv.PageCounts;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.read.PageCounts;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.Leadership;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
@@ -78,7 +78,7 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
         new StateWaiters(
             TimeUnit.MILLISECONDS.toNanos(config.timing().requestTimeoutMillis()),
             System::nanoTime,
-            View::featureLevel,
+            ReadView::featureLevel,
             this::featureLevel);
   }
 
@@ -137,7 +137,7 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   }
 
   @Override
-  public View retainView() {
+  public ReadView retainView() {
     return parts.views().retain();
   }
 
@@ -220,7 +220,7 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
 
   @Override
   public List<Alarm> alarms() {
-    try (View view = retainView()) {
+    try (ReadView view = retainView()) {
       return view.alarms();
     }
   }
@@ -237,7 +237,7 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
 
   @Override
   public Standing standing() {
-    try (View view = retainView()) {
+    try (ReadView view = retainView()) {
       return new Standing(
           clusterId(),
           memberId(),
@@ -295,7 +295,7 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   }
 
   private Probe probeLocally() {
-    try (View view = retainView()) {
+    try (ReadView view = retainView()) {
       return view.keys() >= 0 ? new Probe.Healthy() : new Probe.Unhealthy("no keys");
     }
   }

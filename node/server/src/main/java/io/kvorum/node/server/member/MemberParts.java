@@ -4,9 +4,9 @@ import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.HealthStatusManager;
-import io.kvorum.node.core.kv.Compaction;
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.apply.Compaction;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.lease.LeaseSettings;
 import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.core.raft.MemberId;
@@ -179,7 +179,7 @@ final class MemberParts {
                 heapBytes / 4,
                 front::isShortOfMemory),
             failed);
-    try (View view = views.retain()) {
+    try (ReadView view = views.retain()) {
       authentication =
           new Authentication(
               backend, config.auth(), timing.requestTimeoutMillis(), view.appliedIndex());
@@ -344,7 +344,7 @@ final class MemberParts {
 
   /// The level that the member publishes. The cluster rises to the lowest of its members'.
   private static int offeredFeatureLevel(int limit) {
-    return limit == 0 ? Kv.MAX_FEATURE_LEVEL : Math.min(limit, Kv.MAX_FEATURE_LEVEL);
+    return limit == 0 ? KvStateMachine.MAX_FEATURE_LEVEL : Math.min(limit, KvStateMachine.MAX_FEATURE_LEVEL);
   }
 
   private int ticks(long millis) {
@@ -413,12 +413,12 @@ final class MemberParts {
   /// Passes what the apply stage tells on to stages that are made after it.
   private final class Observers implements StateObserver {
     @Override
-    public void applied(io.kvorum.node.core.kv.Applied applied) {
+    public void applied(io.kvorum.node.core.kv.apply.Applied applied) {
       compaction.applied(applied);
     }
 
     @Override
-    public void restored(View view) {
+    public void restored(ReadView view) {
       compaction.restored(view);
     }
   }
@@ -426,7 +426,7 @@ final class MemberParts {
   private ApplyStage.Restored restore(Snapshot snapshot) {
     Path received = snapshotFetch.takeFetched(snapshot);
     StateHolder.Opened opened = stateHolder.replaceBy(received, snapshot.position());
-    try (View view = opened.kv().view()) {
+    try (ReadView view = opened.kv().view()) {
       return new ApplyStage.Restored(opened.kv(), StateHolder.cluster(view));
     }
   }

@@ -1,8 +1,8 @@
 package io.kvorum.node.server.member;
 
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.View;
-import io.kvorum.node.core.log.Alignment;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.log.LogAlignment;
 import io.kvorum.node.core.log.DamagedLogException;
 import io.kvorum.node.core.log.Log;
 import io.kvorum.node.core.log.LogIdentity;
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 /// Recovers a member's state and log at start, wherever the previous process crashed.
 ///
 /// A new cluster starts as if all members had restored the same snapshot at term 1, index 1, which
-/// holds only the member list. Each step of that is idempotent. [Alignment] defines how log and
+/// holds only the member list. Each step of that is idempotent. [LogAlignment] defines how log and
 /// state must match.
 final class MemberRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(MemberRecovery.class);
@@ -34,12 +34,12 @@ final class MemberRecovery {
   record Recovered(DiskLog log, Restored restored, Cluster cluster, int featureLevel) {}
 
   static Recovered recover(MemberConfig config, StateHolder stateHolder) {
-    Kv kv = stateHolder.current().kv();
+    KvStateMachine kv = stateHolder.current().kv();
     if (config.founding() instanceof Founding.Found found && kv.appliedIndex() == 0) {
       InitialState.found(kv, stateHolder.current().store(), found.members());
     }
     DiskLog log = openLog(config, kv);
-    try (View view = kv.view()) {
+    try (ReadView view = kv.view()) {
       HardState hardState = alignLog(config, log.log(), stateHolder);
       Cluster cluster = StateHolder.cluster(view);
       if (config.founding() instanceof Founding.Resume(boolean alone) && alone) {
@@ -59,7 +59,7 @@ final class MemberRecovery {
     }
   }
 
-  private static DiskLog openLog(MemberConfig config, Kv kv) {
+  private static DiskLog openLog(MemberConfig config, KvStateMachine kv) {
     var identity = new LogIdentity(config.identity().clusterId(), config.identity().memberId());
     if (DiskLog.isIn(config.folders().log())) {
       return DiskLog.open(config.folders().log(), LogOptions.DEFAULT, identity);
@@ -80,11 +80,11 @@ final class MemberRecovery {
     found
         .tornTail()
         .ifPresent(torn -> LOG.info("cut a torn tail of {} at {}", torn.path(), torn.offset()));
-    Kv kv = stateHolder.current().kv();
+    KvStateMachine kv = stateHolder.current().kv();
     var applied = new LogPosition(kv.appliedTerm(), kv.appliedIndex());
     Optional<LogPosition> installed = stateHolder.installedAt();
     HardState hardState =
-        Alignment.align(log, config.folders().log().toString(), applied, installed.orElse(null));
+        LogAlignment.align(log, config.folders().log().toString(), applied, installed.orElse(null));
     if (installed.isPresent()) {
       LOG.info("a snapshot at {} was installed; the log follows it", installed.get());
       stateHolder.logFollows(installed.get());

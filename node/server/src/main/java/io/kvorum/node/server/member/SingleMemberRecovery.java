@@ -7,7 +7,7 @@ import io.kvorum.node.core.raft.HardState;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
-import io.kvorum.node.core.replica.Departures;
+import io.kvorum.node.core.replica.ForceNewCluster;
 import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.server.api.PeerUrls;
 import io.kvorum.node.server.config.MemberConfig;
@@ -58,7 +58,7 @@ final class SingleMemberRecovery {
     }
     long term = before.term() + 1;
     List<Entry> departures =
-        Departures.of(
+        ForceNewCluster.of(
             self, cluster, changesBehind(applied), new LogPosition(term, log.lastIndex()));
     if (departures.isEmpty()) {
       return before;

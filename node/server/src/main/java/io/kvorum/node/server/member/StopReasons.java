@@ -1,6 +1,6 @@
 package io.kvorum.node.server.member;
 
-import io.kvorum.node.core.kv.FeatureLevelException;
+import io.kvorum.node.core.kv.apply.FeatureLevelException;
 import io.kvorum.node.core.log.DamagedLogException;
 import io.kvorum.node.core.log.DiskFailedException;
 import io.kvorum.node.core.log.RefusedLogException;

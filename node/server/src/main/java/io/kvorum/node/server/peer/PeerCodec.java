@@ -2,8 +2,8 @@ package io.kvorum.node.server.peer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.kvorum.node.core.Invariant;
-import io.kvorum.node.core.kv.CommandCodec;
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.EntryType;
 import io.kvorum.node.core.raft.LogPosition;

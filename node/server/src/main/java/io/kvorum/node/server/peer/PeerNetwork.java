@@ -3,7 +3,7 @@ package io.kvorum.node.server.peer;
 import io.grpc.ServerInterceptors;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
-import io.kvorum.node.core.replica.Outbox;
+import io.kvorum.node.core.replica.PeerSender;
 import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.runtime.rpc.RequestDecoding;
 import io.kvorum.node.server.api.Backend;
@@ -56,7 +56,7 @@ public final class PeerNetwork {
         new LeaderClient(raftStage, transport, channels, config.timing().requestTimeoutMillis());
   }
 
-  public Outbox outbox() {
+  public PeerSender outbox() {
     return transport;
   }
 

@@ -5,7 +5,7 @@ import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Message;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.MemberRecord;
-import io.kvorum.node.core.replica.Outbox;
+import io.kvorum.node.core.replica.PeerSender;
 import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.server.api.PeerUrls;
 import io.kvorum.node.server.peer.PeerHeaders.Sender;
@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 
 /// The links to all other members, on the Raft loop. Messages from the replica are queued on their
 /// link and flushed at the end of its run.
-public final class PeerTransport implements Outbox {
+public final class PeerTransport implements PeerSender {
   private static final long SIGN_INTERVAL_MILLIS = 1_000;
 
   /// As many members as a cluster has at most have joined while this one was away.

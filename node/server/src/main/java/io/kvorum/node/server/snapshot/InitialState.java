@@ -1,7 +1,7 @@
 package io.kvorum.node.server.snapshot;
 
-import io.kvorum.node.core.kv.Committed;
-import io.kvorum.node.core.kv.Kv;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
@@ -19,7 +19,7 @@ public final class InitialState {
   private InitialState() {}
 
   /// Gives the founding its effect on a state that has applied nothing, and makes it durable.
-  public static void found(Kv kv, RocksStore store, List<NamedMember> members) {
+  public static void found(KvStateMachine kv, RocksStore store, List<NamedMember> members) {
     Cluster cluster = Cluster.of(members.stream().map(InitialState::founder).toList());
     var founding = new Committed.RecordsEntry(FOUNDED.index(), FOUNDED.term(), cluster.records());
     kv.apply(List.of(founding)).view().close();

@@ -3,7 +3,7 @@ package io.kvorum.node.server.snapshot;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
-import io.kvorum.node.core.kv.FeatureLevelException;
+import io.kvorum.node.core.kv.apply.FeatureLevelException;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.Snapshot;
 import io.kvorum.node.core.replica.SnapshotOffer;

@@ -1,10 +1,10 @@
 package io.kvorum.node.server.snapshot;
 
-import io.kvorum.node.core.kv.ApplyBounds;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.NamedRecord;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.apply.ApplyBounds;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.model.NamedRecord;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.runtime.limits.OpenFiles;
@@ -35,7 +35,7 @@ public final class StateHolder {
   private volatile Opened current;
 
   /// An open generation.
-  public record Opened(Path path, RocksStore store, Kv kv) {}
+  public record Opened(Path path, RocksStore store, KvStateMachine kv) {}
 
   public StateHolder(Path folder, StoreSettings settings, Consumer<StoreFailure> onFailure) {
     this.folder = new StateFolder(folder);
@@ -47,7 +47,7 @@ public final class StateHolder {
   private Opened open(Path path, Consumer<StoreFailure> listener) {
     RocksStore store = RocksStore.open(path, settings, listener);
     try {
-      return new Opened(path, store, Kv.open(store, BOUNDS));
+      return new Opened(path, store, KvStateMachine.open(store, BOUNDS));
     } catch (RuntimeException | Error unusable) {
       store.close();
       throw unusable;
@@ -59,7 +59,7 @@ public final class StateHolder {
   }
 
   /// Reads who the members are.
-  public static Cluster cluster(View view) {
+  public static Cluster cluster(ReadView view) {
     return Cluster.read(
         new Cluster.RecordSource() {
           @Override
@@ -78,7 +78,7 @@ public final class StateHolder {
   /// member's.
   public Content inspect(Path received) {
     Opened opened = open(received, _ -> {});
-    try (View view = opened.kv().view()) {
+    try (ReadView view = opened.kv().view()) {
       return new Content(opened.kv().appliedIndex(), opened.kv().appliedTerm(), cluster(view));
     } finally {
       opened.store().flush();

@@ -1,13 +1,13 @@
 package io.kvorum.node.server.stage;
 
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.Snapshot;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.AppliedReport;
-import io.kvorum.node.core.replica.Applier;
+import io.kvorum.node.core.replica.EntryApplier;
 import io.kvorum.node.core.replica.ApplyWork;
 import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.core.replica.Cluster;
@@ -47,7 +47,7 @@ public final class ApplyStage {
   private final List<Runnable> refreshed = new ArrayList<>();
 
   /// Fields of the stage's thread.
-  private final Applier applier;
+  private final EntryApplier applier;
 
   private long bytesSinceTold;
 
@@ -73,11 +73,11 @@ public final class ApplyStage {
   }
 
   /// The state machine over the restored state.
-  public record Restored(Kv kv, Cluster cluster) {}
+  public record Restored(KvStateMachine kv, Cluster cluster) {}
 
-  public ApplyStage(Kv kv, Cluster cluster, Wiring wiring, Consumer<Throwable> onFailure) {
+  public ApplyStage(KvStateMachine kv, Cluster cluster, Wiring wiring, Consumer<Throwable> onFailure) {
     this.wiring = wiring;
-    this.applier = new Applier(kv, cluster);
+    this.applier = new EntryApplier(kv, cluster);
     this.appliedIndex = kv.appliedIndex();
     this.cluster = cluster;
     this.answers =
@@ -196,8 +196,8 @@ public final class ApplyStage {
 
   private void applyAll(ApplyWork.Entries work) {
     long start = System.nanoTime();
-    Applier.Batch batch = applier.apply(work.entries());
-    View view = batch.applied().view();
+    EntryApplier.Batch batch = applier.apply(work.entries());
+    ReadView view = batch.applied().view();
     wiring.views().publish(view);
     tell(work.entries(), batch.report());
     wiring.leases().applied(batch.applied());
@@ -242,7 +242,7 @@ public final class ApplyStage {
 
   private void restore(Snapshot snapshot) {
     Restored restored = wiring.restoring().restore(snapshot);
-    View view = restored.kv().view();
+    ReadView view = restored.kv().view();
     AppliedReport report = applier.restored(restored.kv(), restored.cluster(), view.featureLevel());
     cluster = report.cluster();
     wiring.views().publish(view);

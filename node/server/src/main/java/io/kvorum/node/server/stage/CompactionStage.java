@@ -1,9 +1,9 @@
 package io.kvorum.node.server.stage;
 
-import io.kvorum.node.core.kv.Applied;
-import io.kvorum.node.core.kv.Compaction;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.apply.Compaction;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.ReadView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
@@ -76,7 +76,7 @@ public final class CompactionStage implements StateObserver {
   }
 
   @Override
-  public void restored(View view) {
+  public void restored(ReadView view) {
     stateReplaced = true;
     thread.wake();
   }

@@ -1,24 +1,24 @@
 package io.kvorum.node.server.stage;
 
-import io.kvorum.node.core.kv.Accounts;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.read.ReadView;
 
 /// The newest view of the state, for any number of readers on any thread.
 public final class LatestView {
-  private volatile View current;
+  private volatile ReadView current;
   private volatile long revision;
   private volatile long bytesInUse;
 
   /// Takes over the first view.
-  public LatestView(View first) {
+  public LatestView(ReadView first) {
     this.current = first;
     this.revision = first.revision();
     this.bytesInUse = first.bytesInUse();
   }
 
   /// Publishes a view, which it takes over, and lets go of the one before. One thread publishes.
-  void publish(View next) {
-    View before = current;
+  void publish(ReadView next) {
+    ReadView before = current;
     current = next;
     revision = next.revision();
     bytesInUse = next.bytesInUse();
@@ -26,9 +26,9 @@ public final class LatestView {
   }
 
   /// The newest view, retained; the caller closes it.
-  public View retain() {
+  public ReadView retain() {
     while (true) {
-      View view = current;
+      ReadView view = current;
       if (view.maybeRetain()) {
         return view;
       }

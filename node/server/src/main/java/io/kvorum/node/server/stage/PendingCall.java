@@ -1,6 +1,6 @@
 package io.kvorum.node.server.stage;
 
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Caller;
 import io.netty.util.concurrent.EventExecutor;

@@ -1,7 +1,7 @@
 package io.kvorum.node.server.stage;
 
-import io.kvorum.node.core.kv.Applied;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.read.ReadView;
 
 /// Follows the state machine. The apply stage calls it after each batch, once the view is
 /// published. It must not block.
@@ -10,5 +10,5 @@ public interface StateObserver {
   void applied(Applied applied);
 
   /// The state was replaced as a whole by a snapshot; what lies between is not known as events.
-  void restored(View view);
+  void restored(ReadView view);
 }

@@ -1,7 +1,7 @@
 package io.kvorum.node.server.stage;
 
-import io.kvorum.node.core.kv.Applied;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.read.ReadView;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.PriorityQueue;
@@ -16,7 +16,7 @@ public final class StateWaiters implements StateObserver {
 
   private final long timeoutNanos;
   private final LongSupplier nanoTime;
-  private final ToLongFunction<View> reached;
+  private final ToLongFunction<ReadView> reached;
   private final LongSupplier heard;
   private final PriorityQueue<Wait> waiting =
       new PriorityQueue<>(Comparator.comparingLong(Wait::goal));
@@ -27,7 +27,7 @@ public final class StateWaiters implements StateObserver {
   /// @param reached how far a state is
   /// @param heard how far the state is that waiting calls would see now
   public StateWaiters(
-      long timeoutNanos, LongSupplier nanoTime, ToLongFunction<View> reached, LongSupplier heard) {
+      long timeoutNanos, LongSupplier nanoTime, ToLongFunction<ReadView> reached, LongSupplier heard) {
     this.timeoutNanos = timeoutNanos;
     this.nanoTime = nanoTime;
     this.reached = reached;
@@ -60,7 +60,7 @@ public final class StateWaiters implements StateObserver {
   }
 
   @Override
-  public void restored(View view) {
+  public void restored(ReadView view) {
     if (any) {
       release(reached.applyAsLong(view));
     }

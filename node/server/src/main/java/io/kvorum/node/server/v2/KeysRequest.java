@@ -1,6 +1,6 @@
 package io.kvorum.node.server.v2;
 
-import io.kvorum.node.core.kv.V2Command;
+import io.kvorum.node.core.kv.model.V2Command;
 import org.jspecify.annotations.Nullable;
 
 /// A request for keys, read and found to make sense.

@@ -1,6 +1,6 @@
 package io.kvorum.node.server.v2;
 
-import io.kvorum.node.core.kv.V2Event;
+import io.kvorum.node.core.kv.model.V2Event;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;

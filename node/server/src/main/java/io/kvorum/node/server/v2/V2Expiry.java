@@ -1,7 +1,7 @@
 package io.kvorum.node.server.v2;
 
-import io.kvorum.node.core.kv.V2Command;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.model.V2Command;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.stage.PendingCall;
@@ -35,7 +35,7 @@ final class V2Expiry {
       return;
     }
     OptionalLong next;
-    try (View view = backend.retainView()) {
+    try (ReadView view = backend.retainView()) {
       next = view.v2().nextExpiration();
     }
     long now = nanosNow.getAsLong();

@@ -1,10 +1,10 @@
 package io.kvorum.node.server.v2;
 
 import com.google.protobuf.ByteString;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.V2Command;
-import io.kvorum.node.core.kv.V2Event;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.V2Command;
+import io.kvorum.node.core.kv.model.V2Event;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.runtime.http.HttpAnswer;
@@ -195,7 +195,7 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
   }
 
   private Outcome found(KeysRequest.Get get, ResponseMemory.Share memory) {
-    try (View view = parts.backend().retainView()) {
+    try (ReadView view = parts.backend().retainView()) {
       return view.v2().get(get.path(), get.recursive(), parts.nanosNow().getAsLong(), memory);
     }
   }

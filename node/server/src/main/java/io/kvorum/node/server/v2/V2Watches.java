@@ -1,10 +1,10 @@
 package io.kvorum.node.server.v2;
 
-import io.kvorum.node.core.kv.Applied;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.V2Event;
-import io.kvorum.node.core.kv.V2View;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.V2Event;
+import io.kvorum.node.core.kv.v2.V2View;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.stage.StateObserver;
 import java.util.ArrayList;
@@ -62,12 +62,12 @@ final class V2Watches implements StateObserver {
   /// The view is taken under the lock: it holds every change that was told before, so nothing falls
   /// between what is looked up and what will be told.
   synchronized Begun begin(Watch watch) {
-    try (View view = backend.retainView()) {
+    try (ReadView view = backend.retainView()) {
       return begin(watch, view);
     }
   }
 
-  private Begun begin(Watch watch, View view) {
+  private Begun begin(Watch watch, ReadView view) {
     V2View tree = view.v2();
     long index = tree.index();
     long from = watch.from() == 0 ? index + 1 : watch.from();
@@ -140,7 +140,7 @@ final class V2Watches implements StateObserver {
   }
 
   @Override
-  public void restored(View view) {
+  public void restored(ReadView view) {
     loseSight();
   }
 

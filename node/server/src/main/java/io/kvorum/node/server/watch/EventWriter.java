@@ -1,7 +1,7 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.kv.Event;
-import io.kvorum.node.core.kv.KeyValue;
+import io.kvorum.node.core.kv.model.Event;
+import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.server.api.ResponseWriter;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.kv.KeyRange;
+import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ClientIdentity;

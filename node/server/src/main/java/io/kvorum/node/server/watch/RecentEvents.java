@@ -1,6 +1,6 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.kv.Event;
+import io.kvorum.node.core.kv.model.Event;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.Consumer;

@@ -1,15 +1,15 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.Invariant;
-import io.kvorum.node.core.kv.Accounts;
-import io.kvorum.node.core.kv.Applied;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Event;
-import io.kvorum.node.core.kv.EventQuery;
-import io.kvorum.node.core.kv.KeyFilter;
-import io.kvorum.node.core.kv.KeyRange;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Event;
+import io.kvorum.node.core.kv.model.EventQuery;
+import io.kvorum.node.core.kv.model.KeyFilter;
+import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.runtime.rpc.ApiError;
@@ -212,7 +212,7 @@ public final class WatchHub implements StateObserver {
   }
 
   @Override
-  public void restored(View view) {
+  public void restored(ReadView view) {
     judgeBy(view.accounts());
     long restored = view.revision();
     post(() -> jumpTo(restored));
@@ -644,7 +644,7 @@ public final class WatchHub implements StateObserver {
     chosen.forEach(wanted::add);
     KeyFilter filter = chosen.size() == 1 ? chosen.getFirst().range() : key -> wants(wanted, key);
     readers.execute(() -> {
-      try (View view = source.retainView()) {
+      try (ReadView view = source.retainView()) {
         var page =
             new Page(
                 chosen,

@@ -1,7 +1,7 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.kv.Event;
-import io.kvorum.node.core.kv.KeyRange;
+import io.kvorum.node.core.kv.model.Event;
+import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.server.api.ClientIdentity;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.IntervalIndex;
-import io.kvorum.node.core.kv.KeyRange;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.IntervalIndex;
+import io.kvorum.node.core.kv.model.KeyRange;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;

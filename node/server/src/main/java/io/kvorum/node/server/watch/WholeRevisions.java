@@ -1,6 +1,6 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.Invariant;
+import io.kvorum.node.core.invariant.Invariant;
 
 /// The memory of wide revisions that go out whole: from their first collected part until the
 /// connection has taken the response.

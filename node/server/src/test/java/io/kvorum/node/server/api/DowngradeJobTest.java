@@ -2,7 +2,7 @@ package io.kvorum.node.server.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.kv.Bytes;
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.proto.etcd.DowngradeRequest;
 import io.kvorum.node.proto.etcd.DowngradeRequest.DowngradeAction;
 import io.kvorum.node.runtime.rpc.ApiError;

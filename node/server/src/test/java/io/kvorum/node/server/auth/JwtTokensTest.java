@@ -2,15 +2,15 @@ package io.kvorum.node.server.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.kv.Accounts;
-import io.kvorum.node.core.kv.ApplyBounds;
-import io.kvorum.node.core.kv.AuthCommand;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.CommandCodec;
-import io.kvorum.node.core.kv.Committed;
-import io.kvorum.node.core.kv.Identity;
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.MemoryStore;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.apply.ApplyBounds;
+import io.kvorum.node.core.kv.model.AuthCommand;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.runtime.config.SignMethod;
 import io.kvorum.node.runtime.config.TokenSpec;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +30,7 @@ final class JwtTokensTest {
 
   @TempDir Path folder;
 
-  private final Kv kv = Kv.open(new MemoryStore(), ApplyBounds.within(1 << 20));
+  private final KvStateMachine kv = KvStateMachine.open(new MemoryStore(), ApplyBounds.within(1 << 20));
   private JwtKeys keys;
   private JwtTokens tokens;
 
@@ -40,7 +40,7 @@ final class JwtTokensTest {
     var spec = new TokenSpec.Jwt("", secret.toString(), SignMethod.HS256, Duration.ofMinutes(5));
     keys = JwtKeys.read(spec);
     tokens = new JwtTokens(spec, keys, () -> NOW);
-    append(new Command.FeatureLevel(Kv.MAX_FEATURE_LEVEL));
+    append(new Command.FeatureLevel(KvStateMachine.MAX_FEATURE_LEVEL));
     apply(new AuthCommand.UserAdd("root", "hash", false));
     apply(new AuthCommand.GrantRole("root", "root"));
     apply(new AuthCommand.UserAdd("alice", "hash", false));

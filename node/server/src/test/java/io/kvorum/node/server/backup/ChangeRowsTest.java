@@ -7,13 +7,13 @@ import io.kvorum.node.core.bolt.BoltBucket;
 import io.kvorum.node.core.bolt.BoltEntries;
 import io.kvorum.node.core.bolt.BoltFile;
 import io.kvorum.node.core.bolt.BoltImage;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.HistoryWalk;
-import io.kvorum.node.core.kv.Import;
-import io.kvorum.node.core.kv.KeyValue;
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.MemoryStore;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.read.HistoryWalk;
+import io.kvorum.node.core.kv.apply.HistoryImport;
+import io.kvorum.node.core.kv.model.KeyValue;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.testkit.Seeds;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
@@ -59,10 +59,10 @@ final class ChangeRowsTest {
 
   private static byte[] file(List<HistoryWalk.Change> changes, long revision) {
     var store = new MemoryStore();
-    var filling = new Import(store);
+    var filling = new HistoryImport(store);
     changes.forEach(filling::add);
-    filling.finish(List.of(), revision, new Import.Compacted(-1, -1));
-    try (View view = Kv.open(store).view()) {
+    filling.finish(List.of(), revision, new HistoryImport.Compacted(-1, -1));
+    try (ReadView view = KvStateMachine.open(store).view()) {
       var bucket = new BoltBucket("key", ChangeRows.totals(view), () -> new ChangeRows(view));
       BoltImage image = BoltImage.layOut(List.of(bucket));
       var out = new ByteArrayOutputStream();

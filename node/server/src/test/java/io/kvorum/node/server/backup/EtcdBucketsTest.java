@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.core.bolt.BoltBucket;
 import io.kvorum.node.core.bolt.BoltRows;
-import io.kvorum.node.core.kv.Alarm;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.CommandCodec;
-import io.kvorum.node.core.kv.Committed;
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.MemoryStore;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Cluster;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,10 +20,10 @@ final class EtcdBucketsTest {
 
   @Test
   void alarmThatConcernsOneMember_stopsNobodyWhereTheBackupIsRestored() {
-    Kv kv = Kv.open(new MemoryStore());
+    KvStateMachine kv = KvStateMachine.open(new MemoryStore());
     List<Command> commands =
         List.of(
-            new Command.FeatureLevel(Kv.MAX_FEATURE_LEVEL),
+            new Command.FeatureLevel(KvStateMachine.MAX_FEATURE_LEVEL),
             raised(1, Alarm.Type.NO_SPACE),
             raised(2, Alarm.Type.CORRUPT_MEMBER),
             raised(3, Alarm.Type.CORRUPT));
@@ -31,7 +31,7 @@ final class EtcdBucketsTest {
       byte[] entry = CommandCodec.encode(i, commands.get(i));
       kv.apply(List.of(new Committed.CommandEntry(i + 1, 1, entry)));
     }
-    try (View view = kv.view()) {
+    try (ReadView view = kv.view()) {
       assertThat(view.alarms()).hasSize(3);
       BoltBucket alarms = new EtcdBuckets(view, Cluster.UNKNOWN, "3.6.11").all().getFirst();
       assertThat(keys(alarms))

@@ -2,12 +2,12 @@ package io.kvorum.node.server.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.CommandCodec;
-import io.kvorum.node.core.kv.Committed;
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
@@ -40,7 +40,7 @@ final class StateHolderTest {
     var done = new AtomicBoolean();
     Thread defragmenting = Thread.ofPlatform().start(() -> defragment(home, done, failed));
     for (int round = 1; round <= REPLACEMENTS; round++) {
-      Kv kv = home.current().kv();
+      KvStateMachine kv = home.current().kv();
       put(kv);
       Path received = folder.resolve("received-" + round);
       home.current().store().checkpoint(received);
@@ -52,7 +52,7 @@ final class StateHolderTest {
     done.set(true);
     defragmenting.join();
     home.current().store().defragment();
-    try (View view = home.current().kv().view()) {
+    try (ReadView view = home.current().kv().view()) {
       assertThat(view.keys()).isEqualTo((long) REPLACEMENTS * KEYS_A_TIME);
       assertThat(view.revision()).isEqualTo((long) REPLACEMENTS * KEYS_A_TIME + 1);
     }
@@ -60,7 +60,7 @@ final class StateHolderTest {
     assertThat(failed.get()).isNull();
   }
 
-  private static void put(Kv kv) {
+  private static void put(KvStateMachine kv) {
     List<Committed> entries = new ArrayList<>();
     for (int i = 1; i <= KEYS_A_TIME; i++) {
       long index = kv.appliedIndex() + i;

@@ -1,17 +1,17 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.kv.Accounts;
-import io.kvorum.node.core.kv.Applied;
-import io.kvorum.node.core.kv.ApplyBounds;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.CommandCodec;
-import io.kvorum.node.core.kv.Committed;
-import io.kvorum.node.core.kv.Compaction;
-import io.kvorum.node.core.kv.KeyRange;
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.MemoryStore;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.apply.ApplyBounds;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.Compaction;
+import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.server.api.ClientIdentity;
@@ -39,8 +39,8 @@ final class HandDrivenHub implements WatchSource {
 
   private MemoryStore store = new MemoryStore();
   private final ApplyBounds bounds;
-  private Kv kv;
-  private View view;
+  private KvStateMachine kv;
+  private ReadView view;
 
   HandDrivenHub() {
     this(new ApplyBounds(16 << 20, 32 << 20, 1 << 20), 1 << 20);
@@ -49,7 +49,7 @@ final class HandDrivenHub implements WatchSource {
   /// @param wholeRevisionBytes see [WatchHub.Settings]
   HandDrivenHub(ApplyBounds bounds, long wholeRevisionBytes) {
     this.bounds = bounds;
-    kv = Kv.open(store, bounds);
+    kv = KvStateMachine.open(store, bounds);
     view = kv.view();
     hub =
         new WatchHub(
@@ -64,7 +64,7 @@ final class HandDrivenHub implements WatchSource {
   }
 
   @Override
-  public View retainView() {
+  public ReadView retainView() {
     reads++;
     if (!view.maybeRetain()) {
       throw new AssertionError("the newest view is open");
@@ -127,7 +127,7 @@ final class HandDrivenHub implements WatchSource {
   /// The leader's state takes the place of this one.
   void restore(MemoryStore received) {
     store = received;
-    kv = Kv.open(store, bounds);
+    kv = KvStateMachine.open(store, bounds);
     view.close();
     view = kv.view();
     hub.restored(view);

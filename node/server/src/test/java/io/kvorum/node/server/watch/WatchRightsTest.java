@@ -2,12 +2,12 @@ package io.kvorum.node.server.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.kv.AuthCommand;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.Identity;
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.Permission;
+import io.kvorum.node.core.kv.model.AuthCommand;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Identity;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.server.api.ClientIdentity;
 import java.util.List;
@@ -34,7 +34,7 @@ final class WatchRightsTest {
 
   private void addUsers() {
     hub.apply(
-        new Command.FeatureLevel(Kv.MAX_FEATURE_LEVEL),
+        new Command.FeatureLevel(KvStateMachine.MAX_FEATURE_LEVEL),
         new AuthCommand.UserAdd("root", "hash", false),
         new AuthCommand.GrantRole("root", "root"),
         new AuthCommand.RoleAdd("reader"),

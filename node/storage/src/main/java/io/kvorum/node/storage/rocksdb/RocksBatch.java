@@ -1,7 +1,7 @@
 package io.kvorum.node.storage.rocksdb;
 
-import io.kvorum.node.core.kv.KvStore;
-import io.kvorum.node.core.kv.KvStore.Space;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;

@@ -1,6 +1,6 @@
 package io.kvorum.node.storage.rocksdb;
 
-import io.kvorum.node.core.kv.KvStore.Space;
+import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

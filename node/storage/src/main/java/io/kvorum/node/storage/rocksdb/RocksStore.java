@@ -1,7 +1,7 @@
 package io.kvorum.node.storage.rocksdb;
 
-import io.kvorum.node.core.Invariant;
-import io.kvorum.node.core.kv.KvStore;
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.store.KvStore;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;

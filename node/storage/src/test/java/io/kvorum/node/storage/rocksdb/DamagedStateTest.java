@@ -2,23 +2,23 @@ package io.kvorum.node.storage.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.kv.AnswerRoom;
-import io.kvorum.node.core.kv.Applied;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.CommandCodec;
-import io.kvorum.node.core.kv.Committed;
-import io.kvorum.node.core.kv.Compaction;
-import io.kvorum.node.core.kv.EventQuery;
-import io.kvorum.node.core.kv.HistoryWalk;
-import io.kvorum.node.core.kv.KeyRange;
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.KvStore;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.PageCounts;
-import io.kvorum.node.core.kv.RangeQuery;
-import io.kvorum.node.core.kv.V2Command;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.Compaction;
+import io.kvorum.node.core.kv.model.EventQuery;
+import io.kvorum.node.core.kv.read.HistoryWalk;
+import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.PageCounts;
+import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.model.V2Command;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.testkit.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -59,7 +59,7 @@ final class DamagedStateTest {
     REVOKE,
     COMPACTION;
 
-    Object read(KvStore store, Kv kv, View view) {
+    Object read(KvStore store, KvStateMachine kv, ReadView view) {
       return switch (this) {
         case RANGE -> view.range(ALL, new PageCounts());
         case PAST_RANGE -> view.range(ALL.withRevision(KEYS), new PageCounts());
@@ -68,8 +68,8 @@ final class DamagedStateTest {
                 new EventQuery(1, view.revision(), KeyRange.ALL, EventQuery.Bounds.DEFAULT, true));
         case HASH -> view.hash(0);
         case BACKUP -> changes(view);
-        case LEASES -> List.of(view.leases(), view.attached(LEASE, AnswerRoom.ENDLESS));
-        case V2 -> view.v2().get("/", true, 0, AnswerRoom.ENDLESS);
+        case LEASES -> List.of(view.leases(), view.attached(LEASE, ResponseBudget.ENDLESS));
+        case V2 -> view.v2().get("/", true, 0, ResponseBudget.ENDLESS);
         case PUT -> apply(kv, puts());
         case DELETE -> apply(kv, List.of(new Command.DeleteRange(ALL.key(), ALL.rangeEnd(), true)));
         case REVOKE -> apply(kv, List.of(new Command.LeaseRevoke(LEASE)));
@@ -120,8 +120,8 @@ final class DamagedStateTest {
     try {
       RocksStore store = RocksStore.open(path, RocksFixture.SMALL, _ -> {});
       try {
-        Kv kv = Kv.open(store);
-        try (View view = kv.view()) {
+        KvStateMachine kv = KvStateMachine.open(store);
+        try (ReadView view = kv.view()) {
           return Optional.of(reader.read(store, kv, view));
         }
       } finally {
@@ -135,11 +135,11 @@ final class DamagedStateTest {
 
   private static Path write(Path path) {
     RocksStore store = RocksStore.open(path, RocksFixture.SMALL, _ -> {});
-    Kv kv = Kv.open(store);
+    KvStateMachine kv = KvStateMachine.open(store);
     apply(
         kv,
         List.of(
-            new Command.FeatureLevel(Kv.MAX_FEATURE_LEVEL),
+            new Command.FeatureLevel(KvStateMachine.MAX_FEATURE_LEVEL),
             new Command.LeaseGrant(LEASE, 100),
             new V2Command.Set("/k", false, "v", V2Command.Lifetime.ENDLESS, 0)));
     apply(kv, puts());
@@ -160,7 +160,7 @@ final class DamagedStateTest {
     return puts;
   }
 
-  private static List<Outcome> apply(Kv kv, List<Command> commands) {
+  private static List<Outcome> apply(KvStateMachine kv, List<Command> commands) {
     var entries = new ArrayList<Committed>();
     for (Command command : commands) {
       long index = kv.appliedIndex() + 1 + entries.size();
@@ -171,7 +171,7 @@ final class DamagedStateTest {
     return applied.outcomes();
   }
 
-  private static List<HistoryWalk.Change> changes(View view) {
+  private static List<HistoryWalk.Change> changes(ReadView view) {
     var changes = new ArrayList<HistoryWalk.Change>();
     try (HistoryWalk walk = view.history()) {
       while (walk.next()) {

@@ -1,7 +1,7 @@
 package io.kvorum.node.storage.rocksdb;
 
 import io.kvorum.node.core.kv.KvScript;
-import io.kvorum.node.core.kv.KvStore;
+import io.kvorum.node.core.kv.store.KvStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -2,20 +2,20 @@ package io.kvorum.node.storage.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.kv.Applied;
-import io.kvorum.node.core.kv.Bytes;
-import io.kvorum.node.core.kv.Command;
-import io.kvorum.node.core.kv.CommandCodec;
-import io.kvorum.node.core.kv.Committed;
-import io.kvorum.node.core.kv.Compaction;
-import io.kvorum.node.core.kv.Kv;
-import io.kvorum.node.core.kv.KvStore;
-import io.kvorum.node.core.kv.MemoryStore;
-import io.kvorum.node.core.kv.Outcome;
-import io.kvorum.node.core.kv.PageCounts;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.Compaction;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.RandomCommands;
-import io.kvorum.node.core.kv.RangeQuery;
-import io.kvorum.node.core.kv.View;
+import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.testkit.Seeds;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,11 +38,11 @@ final class RocksRecoveryTest {
     Seeds.forEach(
         2,
         random -> {
-          Kv never = Kv.open(new MemoryStore());
+          KvStateMachine never = KvStateMachine.open(new MemoryStore());
           List<Committed> log = log(random, never);
           var home = new RocksFixture(Files.createTempDirectory(folder, "crash"));
           KvStore store = home.open();
-          Kv kv = Kv.open(store);
+          KvStateMachine kv = KvStateMachine.open(store);
           for (int crashes = 0; kv.appliedIndex() < log.size(); ) {
             int from = (int) kv.appliedIndex();
             int to = Math.min(log.size(), from + 1 + random.nextInt(40));
@@ -55,14 +55,14 @@ final class RocksRecoveryTest {
             if (crashes < 10 && random.nextInt(3) == 0) {
               long persisted = kv.persistedIndex();
               store = home.crash(store);
-              kv = Kv.open(store);
+              kv = KvStateMachine.open(store);
               assertThat(kv.appliedIndex()).isGreaterThanOrEqualTo(persisted);
               assertThat(kv.persistedIndex()).isEqualTo(kv.appliedIndex());
               crashes++;
             }
           }
-          try (View one = never.view();
-              View other = kv.view()) {
+          try (ReadView one = never.view();
+              ReadView other = kv.view()) {
             assertThat(other.hash(0)).isEqualTo(one.hash(0));
             assertThat(other.leases()).isEqualTo(one.leases());
             assertThat(other.keys()).isEqualTo(one.keys());
@@ -74,14 +74,14 @@ final class RocksRecoveryTest {
         });
   }
 
-  private static List<Committed> log(RandomGenerator random, Kv never) {
+  private static List<Committed> log(RandomGenerator random, KvStateMachine never) {
     var commands = new RandomCommands(random);
     List<Committed> log = new ArrayList<>();
     long revision = 1;
     for (int i = 1; i <= COMMANDS; i++) {
       byte[] data = CommandCodec.encode(i, commands.next(revision));
       log.add(new Committed.CommandEntry(i, 1, data));
-      try (View view = never.apply(List.of(log.getLast())).view()) {
+      try (ReadView view = never.apply(List.of(log.getLast())).view()) {
         revision = view.revision();
       }
     }
@@ -92,7 +92,7 @@ final class RocksRecoveryTest {
   void storeThatFlushesByItself_recoversToSomeWholeBatch() {
     var home = new RocksFixture(folder);
     KvStore store = home.open();
-    Kv kv = Kv.open(store);
+    KvStateMachine kv = KvStateMachine.open(store);
     int batch = 100;
     byte[] value = new byte[1_000];
     for (int round = 0; round < 80; round++) {
@@ -108,11 +108,11 @@ final class RocksRecoveryTest {
     long persisted = kv.persistedIndex();
     assertThat(persisted).as("flushed without being asked").isPositive();
     store = home.crash(store);
-    kv = Kv.open(store);
+    kv = KvStateMachine.open(store);
     assertThat(kv.appliedIndex()).isGreaterThanOrEqualTo(persisted);
     assertThat(kv.appliedIndex() % batch).isZero();
     Applied applied = kv.apply(List.of());
-    try (View view = applied.view()) {
+    try (ReadView view = applied.view()) {
       long keys = Math.min(kv.appliedIndex(), 3_000);
       var all = (Outcome.Ranged) view.range(RangeQuery.of(OPEN, OPEN), new PageCounts());
       assertThat(all.result().kvs()).hasSize((int) keys);

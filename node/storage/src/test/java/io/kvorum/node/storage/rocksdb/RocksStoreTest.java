@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.node.core.kv.KvStore;
-import io.kvorum.node.core.kv.KvStore.Space;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,0 +1,38 @@
+package io.kvorum.node.core.kv.auth;
+
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Permission;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/// A named set of permissions, sorted by key; of one key in the order of granting.
+public record AuthRole(String name, List<Permission> permissions) {
+
+  public AuthRole {
+    permissions = List.copyOf(permissions);
+  }
+
+  /// With the permission instead of the one on the same range, or added.
+  AuthRole with(Permission granted) {
+    var changed = new ArrayList<Permission>(permissions);
+    for (int i = 0; i < changed.size(); i++) {
+      if (changed.get(i).isOn(granted.key(), granted.rangeEnd())) {
+        changed.set(i, granted);
+        return new AuthRole(name, changed);
+      }
+    }
+    int at = 0;
+    while (at < changed.size() && changed.get(at).key().compareTo(granted.key()) <= 0) {
+      at++;
+    }
+    changed.add(at, granted);
+    return new AuthRole(name, changed);
+  }
+
+  /// Without the permission on exactly this range.
+  AuthRole without(Bytes key, Bytes rangeEnd) {
+    return new AuthRole(
+        name, permissions.stream().filter(permission -> !permission.isOn(key, rangeEnd)).toList());
+  }
+}

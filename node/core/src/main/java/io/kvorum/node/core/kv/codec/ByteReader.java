@@ -1,0 +1,136 @@
+package io.kvorum.node.core.kv.codec;
+
+import io.kvorum.node.core.kv.model.Bytes;
+
+import io.kvorum.node.core.invariant.Invariant;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/// Reads what a `ByteWriter` wrote. Rows that do not make sense passed a checksum, so they are our
+/// bug: an `Invariant`. Only the bytes of a command may come from anybody, see `CommandCodec`.
+public final class ByteReader {
+
+  private static final VarHandle LONG =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+  private static final VarHandle INT =
+      MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
+
+  private final byte[] array;
+  private int at;
+
+  /// The bytes make no sense.
+  static final class Unreadable extends Invariant.Violation {
+    private static final long serialVersionUID = 1;
+
+    Unreadable(String reason) {
+      super(reason);
+    }
+  }
+
+  static void check(boolean sensible, String rule, long first, long second) {
+    if (!sensible) {
+      throw new Unreadable(rule + ": " + first + ", " + second);
+    }
+  }
+
+  public ByteReader(byte[] array) {
+    this(array, 0);
+  }
+
+  public ByteReader(byte[] array, int from) {
+    this.array = array;
+    this.at = from;
+  }
+
+  public int u8() {
+    need(1);
+    return array[at++] & 0xFF;
+  }
+
+  public int i32() {
+    need(Integer.BYTES);
+    int value = (int) INT.get(array, at);
+    at += Integer.BYTES;
+    return value;
+  }
+
+  public long i64() {
+    need(Long.BYTES);
+    long value = (long) LONG.get(array, at);
+    at += Long.BYTES;
+    return value;
+  }
+
+  public long varint() {
+    long value = 0;
+    for (int shift = 0; shift < Long.SIZE; shift += 7) {
+      int next = u8();
+      value |= (long) (next & 0x7F) << shift;
+      if (next < 0x80) {
+        return value;
+      }
+    }
+    throw new Unreadable("a varint of more than 64 bits ends at byte " + at);
+  }
+
+  /// A varint that counts things still to come, each of at least one byte.
+  public int count() {
+    long value = varint();
+    check(
+        value >= 0 && value <= array.length - at,
+        "a count fits the bytes that follow",
+        value,
+        array.length - at);
+    return (int) value;
+  }
+
+  public boolean bool() {
+    int value = u8();
+    check(value <= 1, "a flag is 0 or 1", value, 1);
+    return value == 1;
+  }
+
+  public Bytes bytes() {
+    int length = count();
+    Bytes bytes = Bytes.wrap(Arrays.copyOfRange(array, at, at + length));
+    at += length;
+    return bytes;
+  }
+
+  public String text() {
+    return new String(bytes().array(), StandardCharsets.UTF_8);
+  }
+
+  /// Everything that is left.
+  public Bytes rest() {
+    Bytes bytes = Bytes.wrap(Arrays.copyOfRange(array, at, array.length));
+    at = array.length;
+    return bytes;
+  }
+
+  public <E extends Enum<E>> E constant(E[] constants) {
+    int ordinal = u8();
+    check(ordinal < constants.length, "a constant's number", ordinal, constants.length);
+    return constants[ordinal];
+  }
+
+  /// The place of the next byte.
+  public int position() {
+    return at;
+  }
+
+  int remaining() {
+    return array.length - at;
+  }
+
+  public void end() {
+    check(at == array.length, "bytes are left over", at, array.length);
+  }
+
+  private void need(int bytes) {
+    check(array.length - at >= bytes, "bytes needed, bytes left", bytes, array.length - at);
+  }
+}

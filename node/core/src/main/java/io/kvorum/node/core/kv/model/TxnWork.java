@@ -1,0 +1,87 @@
+package io.kvorum.node.core.kv.model;
+
+import java.util.List;
+import java.util.function.Consumer;
+
+/// How much a transaction asks for, with both of its branches and all that is nested in them.
+///
+/// A few bytes can ask for the same keys thousands of times. Once such a transaction is in the log,
+/// every member has to do all of it, and nothing else meanwhile. So a transaction that is not
+/// slight may read only so much ([MeteredSnapshot]), and one that writes is tried before it is
+/// proposed.
+public final class TxnWork {
+
+  /// Locks, elections and the API server of Kubernetes need fewer.
+  private static final int SLIGHT_RANGES = 4;
+
+  /// More than a transaction without nested ones holds, unless `--max-txn-ops` was raised.
+  private static final int SLIGHT_OPERATIONS = 400;
+
+  private static final int OPERATION_BYTES = 128;
+
+  private int bytes;
+  private long operations;
+  private long ranges;
+
+  private TxnWork() {}
+
+  public static TxnWork of(Command.Txn txn) {
+    var work = new TxnWork();
+    work.countValues(txn);
+    forEach(txn, work::count);
+    return work;
+  }
+
+  private void count(Operation operation) {
+    operations++;
+    bytes += OPERATION_BYTES;
+    if (operation instanceof RangeQuery read) {
+      ranges += read.rangeEnd().isEmpty() ? 0 : 1;
+      bytes += read.key().length() + read.rangeEnd().length();
+    } else if (operation instanceof Command.Put put) {
+      bytes += put.key().length() + put.value().length();
+    } else if (operation instanceof Command.Txn nested) {
+      countValues(nested);
+    }
+  }
+
+  private void countValues(Command.Txn txn) {
+    txn.compares().forEach(compare -> bytes += compare.value().length());
+  }
+
+  /// Whether it costs about as much as a single request can, whatever the state is.
+  public boolean isSlight() {
+    return ranges <= SLIGHT_RANGES && operations <= SLIGHT_OPERATIONS;
+  }
+
+  /// Compares and operations.
+  long operations() {
+    return operations;
+  }
+
+  /// About the memory that the transaction itself takes.
+  public int bytes() {
+    return bytes;
+  }
+
+  /// Visits every operation. A compare or a deletion is visited as the read of its keys.
+  public static void forEach(Command.Txn txn, Consumer<Operation> visitor) {
+    for (Compare compare : txn.compares()) {
+      visitor.accept(RangeQuery.of(compare.key(), compare.rangeEnd()));
+    }
+    forEach(txn.success(), visitor);
+    forEach(txn.failure(), visitor);
+  }
+
+  private static void forEach(List<Operation> branch, Consumer<Operation> visitor) {
+    for (Operation operation : branch) {
+      visitor.accept(
+          operation instanceof Command.DeleteRange(Bytes key, Bytes rangeEnd, _)
+              ? RangeQuery.of(key, rangeEnd)
+              : operation);
+      if (operation instanceof Command.Txn nested) {
+        forEach(nested, visitor);
+      }
+    }
+  }
+}

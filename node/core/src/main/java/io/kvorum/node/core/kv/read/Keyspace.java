@@ -1,0 +1,19 @@
+package io.kvorum.node.core.kv.read;
+
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.kv.store.StoredVersion;
+
+import org.jspecify.annotations.Nullable;
+
+/// The keys that exist at one revision.
+public interface Keyspace {
+
+  @Nullable StoredVersion get(Bytes key);
+
+  /// A walk up the keys of the range, to be closed by its user.
+  KeyWalk walk(KeyRange range);
+
+  /// The exact number of keys in the range.
+  long count(KeyRange range);
+}

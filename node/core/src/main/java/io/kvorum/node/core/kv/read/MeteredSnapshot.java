@@ -1,0 +1,111 @@
+package io.kvorum.node.core.kv.read;
+
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.Rows;
+
+import io.kvorum.node.core.kv.store.KvStore.Space;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// A snapshot of which only so much may be read, by one thread: all of it once, and a second's work
+/// more. Work is counted in bytes.
+final class MeteredSnapshot implements KvStore.Snapshot {
+
+  private static final long ALLOWANCE_BYTES = 512 << 20;
+
+  /// The step to a row takes about as long as reading so many bytes.
+  private static final long ROW_BYTES = 256;
+
+  private final KvStore.Snapshot snapshot;
+  private long leftBytes;
+
+  /// Thrown by the read that is one too many.
+  static final class Exhausted extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+  }
+
+  /// @param keys how many the snapshot holds
+  /// @param bytes what they take, with their history
+  MeteredSnapshot(KvStore.Snapshot snapshot, long keys, long bytes) {
+    this.snapshot = snapshot;
+    this.leftBytes = ALLOWANCE_BYTES + keys * ROW_BYTES + bytes;
+  }
+
+  void charge(long rows, long bytes) {
+    leftBytes -= rows * ROW_BYTES + bytes;
+    if (leftBytes < 0) {
+      throw new Exhausted();
+    }
+  }
+
+  @Override
+  public byte @Nullable [] get(Space space, byte[] key) {
+    byte[] row = snapshot.get(space, key);
+    charge(1, row == null ? 0 : row.length);
+    return row;
+  }
+
+  @Override
+  public List<byte @Nullable []> multiGet(Space space, List<byte[]> keys) {
+    List<byte @Nullable []> rows = snapshot.multiGet(space, keys);
+    for (byte[] row : rows) {
+      charge(1, row == null ? 0 : row.length);
+    }
+    return rows;
+  }
+
+  @Override
+  public KvStore.Cursor cursor(Space space, byte[] from, byte @Nullable [] to) {
+    return new MeteredCursor(snapshot.cursor(space, from, to));
+  }
+
+  @Override
+  public boolean maybeRetain() {
+    return snapshot.maybeRetain();
+  }
+
+  @Override
+  public void close() {
+    snapshot.close();
+  }
+
+  private final class MeteredCursor implements KvStore.Cursor {
+
+    private final KvStore.Cursor cursor;
+
+    MeteredCursor(KvStore.Cursor cursor) {
+      this.cursor = cursor;
+    }
+
+    @Override
+    public boolean next() {
+      return charged(cursor.next());
+    }
+
+    @Override
+    public boolean seek(byte[] key) {
+      return charged(cursor.seek(key));
+    }
+
+    /// The store has read the row, whether anybody asks for it or not.
+    private boolean charged(boolean onRow) {
+      charge(1, onRow ? cursor.key(Rows.NOTHING, 0) + cursor.value(Rows.NOTHING, 0) : 0);
+      return onRow;
+    }
+
+    @Override
+    public byte[] key() {
+      return cursor.key();
+    }
+
+    @Override
+    public byte[] value() {
+      return cursor.value();
+    }
+
+    @Override
+    public void close() {
+      cursor.close();
+    }
+  }
+}

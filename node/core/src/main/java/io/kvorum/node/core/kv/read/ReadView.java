@@ -1,0 +1,321 @@
+package io.kvorum.node.core.kv.read;
+
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Compare;
+import io.kvorum.node.core.kv.model.EventQuery;
+import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.kv.model.NamedRecord;
+import io.kvorum.node.core.kv.model.Operation;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.model.RangeResult;
+import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.model.TxnWork;
+import io.kvorum.node.core.kv.store.AppliedState;
+import io.kvorum.node.core.kv.store.CompactionProgress;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.MetaRows;
+import io.kvorum.node.core.kv.store.Rows;
+import io.kvorum.node.core.kv.v2.V2View;
+
+import io.kvorum.node.core.kv.store.KvStore.Space;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// The state behind one applied batch, for any number of readers at once. It never changes; writers
+/// go on beside it.
+///
+/// Readers share it by count: whoever wants to read retains it, reads, and closes it. A view that
+/// is closed by all is gone, so `maybeRetain` may say no; the reader then takes the newer one.
+public final class ReadView implements AutoCloseable {
+
+  /// A store without a single key still has rows of its own.
+  private static final long BASE_BYTES = 4_096;
+
+  private final KvStore.Snapshot snapshot;
+  private final AppliedState state;
+  private final Facts facts;
+  private final PresentKeys present;
+  private final long bytesRemoved;
+
+  public ReadView(KvStore.Snapshot snapshot, AppliedState state, Facts facts, KeyCounts counts) {
+    this.snapshot = snapshot;
+    this.state = state;
+    this.facts = facts;
+    present = new PresentKeys(snapshot, counts);
+    bytesRemoved = CompactionProgress.read(snapshot).bytes();
+  }
+
+  /// What stands in memory.
+  public record Facts(List<Alarm> alarms, Accounts accounts) {}
+
+  /// Retains the view for one more reader, unless the last one has already closed it.
+  public boolean maybeRetain() {
+    return snapshot.maybeRetain();
+  }
+
+  @Override
+  public void close() {
+    snapshot.close();
+  }
+
+  /// The current revision: what stands in the header of answers.
+  public long revision() {
+    return state.revision();
+  }
+
+  /// The lowest revision that can be read; -1 before the first compaction.
+  public long compactRevision() {
+    return state.compactRevision();
+  }
+
+  public long appliedIndex() {
+    return state.appliedIndex();
+  }
+
+  public long appliedTerm() {
+    return state.appliedTerm();
+  }
+
+  public int featureLevel() {
+    return state.featureLevel();
+  }
+
+  /// The bytes that the retained keys, values and history take: what the quota is compared with.
+  public long bytesInUse() {
+    return BASE_BYTES + state.bytesAdded() - bytesRemoved;
+  }
+
+  /// The number of keys that exist.
+  public long keys() {
+    return present.counts().total();
+  }
+
+  /// Answers a range however large: `Ranged`, `RevisionCompacted` or `FutureRevision`.
+  public Outcome range(RangeQuery query, PageCounts counts) {
+    return range(query, counts, ResponseBudget.ENDLESS);
+  }
+
+  /// Answers a range: as above, or `AnswerTooLarge`.
+  public Outcome range(RangeQuery query, PageCounts counts, ResponseBudget room) {
+    Outcome.Failure refusal = readable().refusal(query.revision());
+    if (refusal != null) {
+      return refusal;
+    }
+    Outcome.Ranged ranged = maybeRanged(query, counts, room);
+    return ranged == null ? new Outcome.AnswerTooLarge() : ranged;
+  }
+
+  /// Null if there is no room for the answer.
+  Outcome.@Nullable Ranged maybeRanged(RangeQuery query, PageCounts counts, ResponseBudget room) {
+    boolean isPast = query.revision() > 0 && query.revision() < revision();
+    Keyspace keys = isPast ? past(query.revision()) : present;
+    long read = isPast ? query.revision() : revision();
+    RangeResult result = RangeRead.answer(keys, query, read, counts, room);
+    return result == null ? null : new Outcome.Ranged(revision(), result);
+  }
+
+  /// Answers a transaction that only reads: `TxnDone`, the failure of one of its ranges,
+  /// `AnswerTooLarge` or `TooMuchWork`.
+  public Outcome txn(Command.Txn txn, PageCounts counts, ResponseBudget room) {
+    try {
+      return new TxnRead(TxnWork.of(txn).isSlight() ? this : through(meter()), counts, room)
+          .answer(txn);
+    } catch (MeteredSnapshot.Exhausted _) {
+      return new Outcome.TooMuchWork();
+    }
+  }
+
+  /// Whether a transaction that writes would read no more of this state than one may. Finds out by
+  /// reading it: slow.
+  public boolean affords(Command.Txn txn) {
+    MeteredSnapshot meter = meter();
+    ReadView metered = through(meter);
+    var touched = new TreeSet<Bytes>();
+    try {
+      TxnWork.forEach(
+          txn,
+          operation -> {
+            if (operation instanceof RangeQuery query) {
+              // A range also passes over the keys that the transaction has touched before it.
+              meter.charge(
+                  touched.tailSet(query.key()).stream().takeWhile(query.range()::wants).count(), 0);
+              RangeRead.rehearse(metered.keysAt(query.revision()), query);
+              touched.add(query.key());
+            } else if (operation instanceof Command.Put put) {
+              touched.add(put.key());
+            }
+          });
+      return true;
+    } catch (MeteredSnapshot.Exhausted _) {
+      return false;
+    }
+  }
+
+  private MeteredSnapshot meter() {
+    return new MeteredSnapshot(snapshot, keys(), bytesInUse());
+  }
+
+  /// This view, read through a meter. It is not to be closed.
+  private ReadView through(MeteredSnapshot meter) {
+    return new ReadView(meter, state, facts, present.counts());
+  }
+
+  private Keyspace keysAt(long asked) {
+    return asked > 0 ? past(Math.min(asked, revision())) : present;
+  }
+
+  /// About so many rows are looked at to answer; found without reading any. For a caller that must
+  /// not block and hands big reads over.
+  public long maxRowsOf(RangeQuery query) {
+    KeyRange range = query.range();
+    if (range.isEmpty() || query.rangeEnd().isEmpty()) {
+      return 1;
+    }
+    long inRange = present.counts().estimate(range);
+    if (!query.countOnly() && !query.endsAtLimit()) {
+      return inRange;
+    }
+    long shown = query.countOnly() ? 0 : Math.min(query.limit(), inRange);
+    return shown + estimateCount(query, inRange);
+  }
+
+  /// A count walks parts of two buckets; at an earlier revision also what has changed since.
+  private long estimateCount(RangeQuery query, long inRange) {
+    long parts = Math.min(2 * KeyCounts.MAX_BUCKET, inRange);
+    boolean isPast = query.revision() > 0 && query.revision() < revision();
+    return isPast ? parts + Math.min(inRange, revision() - query.revision()) : parts;
+  }
+
+  public long maxRowsOf(Command.Txn txn) {
+    long rows = 0;
+    for (Compare compare : txn.compares()) {
+      rows += compare.rangeEnd().isEmpty() ? 1 : present.counts().estimate(compare.range());
+    }
+    return rows + Math.max(maxRowsOf(txn.success()), maxRowsOf(txn.failure()));
+  }
+
+  private long maxRowsOf(List<Operation> operations) {
+    long rows = 0;
+    for (Operation operation : operations) {
+      rows +=
+          switch (operation) {
+            case RangeQuery range -> maxRowsOf(range);
+            case Command.Put _ -> 1;
+            case Command.DeleteRange delete -> present.counts().estimate(delete.range());
+            case Command.Txn nested -> maxRowsOf(nested);
+          };
+    }
+    return rows;
+  }
+
+  /// History: `EventPage`, `RevisionCompacted` when it no longer reaches back that far, or
+  /// `RevisionTooWide`.
+  public Outcome events(EventQuery query) {
+    return query.fromRevision() < compactRevision()
+        ? new Outcome.RevisionCompacted(compactRevision())
+        : new EventRead(this, query).page();
+  }
+
+  /// Everything that is retained, in the order of history; to be closed before the view.
+  public HistoryWalk history() {
+    return new HistoryWalk(snapshot);
+  }
+
+  /// The same changes in the order of their keys, without the keys' and values' bytes; to be closed
+  /// before the view.
+  public ChangeSizes changeSizes() {
+    return new ChangeSizes(snapshot);
+  }
+
+  /// The compact revision up to which obsolete versions are gone from what is retained.
+  public long removedUpTo() {
+    return CompactionProgress.read(snapshot).finished();
+  }
+
+  /// A checksum over the history up to a revision (0: the current one), equal on all members that
+  /// have it: `Hashed`, `RevisionCompacted` or `FutureRevision`. Reads everything: slow.
+  public Outcome hash(long revision) {
+    Outcome.Failure refusal = readable().refusal(revision);
+    if (refusal != null) {
+      return refusal;
+    }
+    long upTo = revision <= 0 ? revision() : revision;
+    int hash = HistoryHash.of(this, upTo);
+    return new Outcome.Hashed(revision(), upTo, compactRevision(), hash);
+  }
+
+  public Optional<Lease> lease(long id) {
+    byte[] key = Rows.leaseKey(id);
+    return Optional.ofNullable(snapshot.get(Space.LEASE, key)).map(row -> Rows.lease(key, row));
+  }
+
+  /// All leases, by id.
+  public List<Lease> leases() {
+    return MetaRows.leases(snapshot);
+  }
+
+  /// The keys attached to a lease, sorted: `Attached`, or `AnswerTooLarge`.
+  public Outcome attached(long lease, ResponseBudget room) {
+    var keys = new ArrayList<Bytes>();
+    boolean all =
+        allAttached(
+            lease,
+            key -> keys.add(key) && room.maybeTake(ResponseBudget.OVERHEAD_BYTES + key.length()));
+    return all ? new Outcome.Attached(revision(), keys) : new Outcome.AnswerTooLarge();
+  }
+
+  /// Whether all keys attached to a lease are such.
+  public boolean allAttached(long lease, Predicate<Bytes> such) {
+    return MetaRows.allAttached(snapshot, lease, such);
+  }
+
+  /// The alarms that are raised, sorted.
+  public List<Alarm> alarms() {
+    return facts.alarms();
+  }
+
+  /// The users and roles, and whether they are in force.
+  public Accounts accounts() {
+    return facts.accounts();
+  }
+
+  public Optional<Bytes> record(Bytes name) {
+    byte[] row = Rows.meta('r', name.array());
+    return Optional.ofNullable(snapshot.get(Space.META, row)).map(Bytes::wrap);
+  }
+
+  /// The records whose names start so, sorted by name.
+  public List<NamedRecord> records(Bytes prefix) {
+    return MetaRows.records(snapshot, prefix);
+  }
+
+  /// The tree of API v2.
+  public V2View v2() {
+    return new V2View(snapshot);
+  }
+
+  KvStore.Reader reader() {
+    return snapshot;
+  }
+
+  public PresentKeys present() {
+    return present;
+  }
+
+  PastKeys past(long revision) {
+    return new PastKeys(present, revision, revision());
+  }
+
+  ReadableRevisions readable() {
+    return new ReadableRevisions(compactRevision(), revision());
+  }
+}

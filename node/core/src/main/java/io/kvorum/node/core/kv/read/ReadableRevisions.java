@@ -1,0 +1,30 @@
+package io.kvorum.node.core.kv.read;
+
+import io.kvorum.node.core.kv.model.Outcome;
+
+import org.jspecify.annotations.Nullable;
+
+/// Which revisions a read may ask for.
+///
+/// The compact revision is the replicated one: members remove old versions at different times, but
+/// refuse the same reads.
+public record ReadableRevisions(long compactRevision, long currentRevision) {
+
+  /// Why the revision cannot be read; null if it can. 0 and below stand for the current one.
+  Outcome.@Nullable Failure refusal(long revision) {
+    return revision <= 0 ? null : outOfBounds(revision);
+  }
+
+  /// As [#refusal], for a read within a transaction, where etcd takes no negative number for the
+  /// current revision.
+  public Outcome.@Nullable Failure refusalInTxn(long revision) {
+    return revision == 0 ? null : outOfBounds(revision);
+  }
+
+  private Outcome.@Nullable Failure outOfBounds(long revision) {
+    if (revision > currentRevision) {
+      return new Outcome.FutureRevision(currentRevision);
+    }
+    return revision < compactRevision ? new Outcome.RevisionCompacted(compactRevision) : null;
+  }
+}

@@ -1,0 +1,83 @@
+package io.kvorum.node.core.kv.store;
+
+import io.kvorum.node.core.kv.codec.ByteReader;
+import io.kvorum.node.core.kv.codec.ByteWriter;
+
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.store.KvStore.Space;
+
+/// The numbers of the state machine behind some entry. They are one row, written with every batch.
+///
+/// Invariant: `compactRevision <= revision`; neither ever moves back, nor does the feature level.
+///
+/// @param bytesAdded the cost of all versions ever written, see `Rows.cost`
+public record AppliedState(
+    long appliedIndex,
+    long appliedTerm,
+    long revision,
+    long compactRevision,
+    int featureLevel,
+    long bytesAdded) {
+
+  /// A new store: the first write makes revision 2, and every feature of level 1 is there.
+  public static final AppliedState INITIAL = new AppliedState(0, 0, 1, -1, 1, 0);
+
+  private static final byte[] KEY = Rows.meta('s', Rows.NOTHING);
+  private static final int FORMAT = 1;
+  private static final int ROW_BYTES = 45;
+
+  public AppliedState {
+    Invariant.check(
+        compactRevision <= revision, "compacted up to current", compactRevision, revision);
+  }
+
+  public static AppliedState read(KvStore.Reader reader) {
+    byte[] row = reader.get(Space.META, KEY);
+    return row == null ? INITIAL : decode(row);
+  }
+
+  /// What a restart would find.
+  public static AppliedState persisted(KvStore store) {
+    byte[] row = store.getPersisted(Space.META, KEY);
+    return row == null ? INITIAL : decode(row);
+  }
+
+  public void write(KvStore.Batch batch) {
+    var writer = new ByteWriter(ROW_BYTES);
+    writer.u8(FORMAT).i64(appliedIndex).i64(appliedTerm).i64(revision).i64(compactRevision);
+    batch.put(Space.META, KEY, writer.i32(featureLevel).i64(bytesAdded).toArray());
+  }
+
+  public AppliedState applied(long index, long term) {
+    return new AppliedState(index, term, revision, compactRevision, featureLevel, bytesAdded);
+  }
+
+  public AppliedState atRevision(long newRevision) {
+    return new AppliedState(
+        appliedIndex, appliedTerm, newRevision, compactRevision, featureLevel, bytesAdded);
+  }
+
+  public AppliedState compacted(long newCompactRevision) {
+    return new AppliedState(
+        appliedIndex, appliedTerm, revision, newCompactRevision, featureLevel, bytesAdded);
+  }
+
+  public AppliedState atFeatureLevel(int level) {
+    return new AppliedState(appliedIndex, appliedTerm, revision, compactRevision, level, bytesAdded);
+  }
+
+  public AppliedState withBytesAdded(long bytes) {
+    return new AppliedState(appliedIndex, appliedTerm, revision, compactRevision, featureLevel, bytes);
+  }
+
+  private static AppliedState decode(byte[] row) {
+    var reader = new ByteReader(row);
+    int format = reader.u8();
+    Invariant.check(format == FORMAT, "the state row has a known format", format, FORMAT);
+    var state =
+        new AppliedState(
+            reader.i64(), reader.i64(), reader.i64(), reader.i64(), reader.i32(), reader.i64());
+    reader.end();
+    return state;
+  }
+}

@@ -1,0 +1,52 @@
+package io.kvorum.node.core.kv.v2;
+
+import io.kvorum.node.core.kv.model.V2Refusal;
+
+import java.util.stream.IntStream;
+
+/// Finds a node of the tree of API v2 from the root down, so that what is missing can be named.
+final class V2Lookup {
+
+  private V2Lookup() {}
+
+  /// What stands at a path.
+  sealed interface Found {
+
+    record Node(V2Entry entry) implements Found {}
+
+    /// There is no such node.
+    ///
+    /// @param where the first path that is missing, or a file where a directory was needed
+    record Nothing(V2Refusal reason, String where) implements Found {}
+  }
+
+  static Found find(V2Rows.V2Reader rows, String path) {
+    V2Entry whole = V2Rows.find(rows, path);
+    return whole == null ? missing(rows, path) : new Found.Node(whole);
+  }
+
+  /// Halves the way to the node until it has found where it ends: paths may have thousands of
+  /// parts.
+  private static Found missing(V2Rows.V2Reader rows, String path) {
+    int[] ends =
+        IntStream.rangeClosed(1, path.length())
+            .filter(at -> at == path.length() || path.charAt(at) == '/')
+            .toArray();
+    V2Entry deepest = V2Entry.ROOT;
+    int exist = 0;
+    int missing = ends.length - 1;
+    while (exist < missing) {
+      int middle = (exist + missing) / 2;
+      V2Entry entry = V2Rows.find(rows, path.substring(0, ends[middle]));
+      if (entry == null) {
+        missing = middle;
+      } else {
+        deepest = entry;
+        exist = middle + 1;
+      }
+    }
+    return deepest.directory()
+        ? new Found.Nothing(V2Refusal.KEY_NOT_FOUND, path.substring(0, ends[missing]))
+        : new Found.Nothing(V2Refusal.NOT_A_DIRECTORY, path.substring(0, ends[missing - 1]));
+  }
+}

@@ -1,0 +1,436 @@
+package io.kvorum.node.core.kv.v2;
+
+import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.model.V2Command;
+import io.kvorum.node.core.kv.model.V2Event;
+import io.kvorum.node.core.kv.model.V2Node;
+import io.kvorum.node.core.kv.model.V2Refusal;
+import io.kvorum.node.core.kv.store.Rows;
+
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.model.V2Event.Action;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Changes the tree of API v2, with the meaning that etcd's v2 store gives to each change. A change
+/// that is done takes the next index; one that is refused leaves nothing behind.
+///
+/// A change may be wider than the memory, and a path thousands of levels deep. So nothing recurses,
+/// and it is written in parts, see `PartialEntry`: whoever applies a command to what a part of it
+/// left behind comes to the same state.
+public final class V2Tree {
+
+  /// Nodes that would have ended before the year 2000 were not meant to end.
+  private static final long EARLIEST_EXPIRATION = 946_684_800_000_000_000L;
+
+  private static final int UNIQUE_DIGITS = 20;
+
+  /// So many nodes, or so many bytes of their keys, end at once.
+  private static final int PORTION_NODES = 1_000;
+
+  private static final int PORTION_BYTES = 1 << 20;
+
+  private final V2Overlay rows;
+  private final Pace pace;
+
+  public V2Tree(V2Overlay rows, Pace pace) {
+    this.rows = rows;
+    this.pace = pace;
+  }
+
+  /// How much of a change there is memory for.
+  public interface Pace {
+
+    /// Everything up to here may be written.
+    void maybeCommitPart();
+
+    /// Whether so many bytes more can be told.
+    boolean maybeTell(long bytes);
+  }
+
+  /// What became of a change.
+  public sealed interface Result {
+
+    /// It came about.
+    ///
+    /// @param ended the paths of all nodes that are no more; null if there were too many to hold
+    record Done(V2Event event, @Nullable List<String> ended) implements Result {}
+
+    record Refused(V2Refusal reason, String cause, long index) implements Result {}
+  }
+
+  /// Thrown inside a change that must not happen, before it has written anything.
+  private static final class RefusedException extends Exception {
+
+    private static final long serialVersionUID = 1;
+
+    private final transient Result.Refused refused;
+
+    RefusedException(Result.Refused refused) {
+      super(refused.cause(), null, false, false);
+      this.refused = refused;
+    }
+  }
+
+  /// Every command but `Expire`.
+  public Result change(V2Command command) {
+    try {
+      return switch (command) {
+        case V2Command.Set set -> set(set);
+        case V2Command.Create create -> create(create);
+        case V2Command.Update update -> update(update);
+        case V2Command.CompareAndSwap swap -> swap(swap);
+        case V2Command.Delete delete -> delete(delete);
+        case V2Command.CompareAndDelete delete -> delete(delete);
+        case V2Command.Expire _ ->
+            throw new IllegalArgumentException("what expires is no single change");
+      };
+    } catch (RefusedException e) {
+      return e.refused;
+    }
+  }
+
+  /// What a change is called, done or not.
+  public static Action action(V2Command command) {
+    return switch (command) {
+      case V2Command.Set _ -> Action.SET;
+      case V2Command.Create _ -> Action.CREATE;
+      case V2Command.Update _ -> Action.UPDATE;
+      case V2Command.CompareAndSwap _ -> Action.COMPARE_AND_SWAP;
+      case V2Command.Delete _ -> Action.DELETE;
+      case V2Command.CompareAndDelete _ -> Action.COMPARE_AND_DELETE;
+      case V2Command.Expire _ -> Action.EXPIRE;
+    };
+  }
+
+  /// Ends the nodes whose time has come, the earliest first; null if there were too many to tell.
+  public @Nullable List<Result.Done> expire(long now) {
+    @Nullable List<Result.Done> done = new ArrayList<>();
+    byte[] due = maybeDue(V2Rows.expirationsFrom(), now);
+    while (due != null) {
+      String path = V2Rows.expiringPath(due);
+      V2Entry entry = present(path);
+      Result.Done ended = end(Action.EXPIRE, path, entry, now);
+      if (done != null && pace.maybeTell(told(path) + entry.value().length())) {
+        done.add(ended);
+      } else {
+        done = null;
+      }
+      pace.maybeCommitPart();
+      due = maybeDue(due, now);
+    }
+    return done;
+  }
+
+  private static long told(String path) {
+    return (long) ResponseBudget.OVERHEAD_BYTES + path.length();
+  }
+
+  /// The row of the first node from there on whose time has come.
+  private byte @Nullable [] maybeDue(byte[] from, long now) {
+    var first = new ArrayList<byte[]>(1);
+    rows.scan(
+        from,
+        V2Rows.expirationsTo(),
+        (key, _) -> {
+          if (V2Rows.expiration(key) <= now) {
+            first.add(key);
+          }
+          return false;
+        });
+    return first.isEmpty() ? null : first.getFirst();
+  }
+
+  private Result set(V2Command.Set set) throws RefusedException {
+    if (set.lifetime().refresh()) {
+      V2Entry present = find(set.path());
+      return set(set, present.value(), present);
+    }
+    return set(set, set.value(), findOrNull(set.path()));
+  }
+
+  private Result set(V2Command.Set set, String value, @Nullable V2Entry old)
+      throws RefusedException {
+    return make(
+        new Made(Action.SET, set.path(), set.directory(), value, set.lifetime(), set.now()), old);
+  }
+
+  private Result create(V2Command.Create create) throws RefusedException {
+    String path = create.path();
+    if (create.unique()) {
+      String digits = Long.toString(V2Rows.index(rows) + 1);
+      path = V2Rows.child(path, "0".repeat(UNIQUE_DIGITS - digits.length()) + digits);
+    }
+    return make(
+        new Made(
+            Action.CREATE,
+            path,
+            create.directory(),
+            create.value(),
+            create.lifetime(),
+            create.now()),
+        null);
+  }
+
+  /// A node to be made.
+  private record Made(
+      Action action,
+      String path,
+      boolean directory,
+      String value,
+      V2Command.Lifetime lifetime,
+      long now) {}
+
+  /// @param replaced the node that may be there and is replaced; null: none may be
+  private Result make(Made made, @Nullable V2Entry replaced) throws RefusedException {
+    String path = made.path();
+    checkWritable(path);
+    long index = V2Rows.index(rows) + 1;
+    long expiration = made.lifetime().expiration();
+    if (expiration < EARLIEST_EXPIRATION) {
+      expiration = 0;
+    }
+    int missing = endOfFirstMissing(path);
+    if (made.action() == Action.CREATE && V2Rows.find(rows, path) != null) {
+      throw refused(V2Refusal.KEY_EXISTS, path);
+    }
+    if (replaced != null && replaced.directory()) {
+      throw refused(V2Refusal.NOT_A_FILE, path);
+    }
+    for (int end = missing; end > 0; end = path.indexOf('/', end + 1)) {
+      rows.put(V2Rows.nodeKey(path.substring(0, end)), V2Rows.entry(V2Entry.newDirectory(index)));
+      pace.maybeCommitPart();
+    }
+    var entry =
+        new V2Entry(
+            made.directory(), index, index, expiration, made.directory() ? "" : made.value());
+    write(path, entry, replaced);
+    V2Node before = replaced == null ? null : replaced.shown(path, made.now());
+    boolean silent = made.action() == Action.SET && made.lifetime().refresh();
+    return done(new V2Event(made.action(), entry.shown(path, made.now()), before, silent));
+  }
+
+  private Result update(V2Command.Update update) throws RefusedException {
+    checkWritable(update.path());
+    V2Entry old = find(update.path());
+    if (old.directory() && !update.value().isEmpty()) {
+      throw refused(V2Refusal.NOT_A_FILE, update.path());
+    }
+    return rewrite(
+        Action.UPDATE, update.path(), old, update.value(), update.lifetime(), update.now());
+  }
+
+  private Result swap(V2Command.CompareAndSwap swap) throws RefusedException {
+    checkWritable(swap.path());
+    V2Entry old = find(swap.path());
+    compare(swap.path(), old, swap.expected());
+    return rewrite(
+        Action.COMPARE_AND_SWAP, swap.path(), old, swap.value(), swap.lifetime(), swap.now());
+  }
+
+  /// A directory keeps its index: only its lifetime changes.
+  private Result rewrite(
+      Action action,
+      String path,
+      V2Entry old,
+      String value,
+      V2Command.Lifetime lifetime,
+      long now) {
+    long index = V2Rows.index(rows) + 1;
+    String kept = lifetime.refresh() ? old.value() : value;
+    V2Entry entry = old.changed(kept, index, lifetime.expiration());
+    write(path, old.directory() ? old.changed("", old.modified(), entry.expiration()) : entry, old);
+    return done(
+        new V2Event(action, entry.shown(path, now), old.shown(path, now), lifetime.refresh()));
+  }
+
+  private Result delete(V2Command.Delete delete) throws RefusedException {
+    checkWritable(delete.path());
+    V2Entry entry = find(delete.path());
+    if (entry.directory()) {
+      if (!delete.directory() && !delete.recursive()) {
+        throw refused(V2Refusal.NOT_A_FILE, delete.path());
+      }
+      if (!delete.recursive() && hasChildren(delete.path())) {
+        throw refused(V2Refusal.DIRECTORY_NOT_EMPTY, delete.path());
+      }
+    }
+    return end(Action.DELETE, delete.path(), entry, delete.now());
+  }
+
+  private Result delete(V2Command.CompareAndDelete delete) throws RefusedException {
+    V2Entry entry = find(delete.path());
+    compare(delete.path(), entry, delete.expected());
+    return end(Action.COMPARE_AND_DELETE, delete.path(), entry, delete.now());
+  }
+
+  private Result.Done end(Action action, String path, V2Entry entry, long now) {
+    var ended = new Ended();
+    if (entry.directory()) {
+      removeAll(V2Rows.deeperThanChildrenOf(path), ended);
+      removeAll(V2Rows.childrenOf(path), ended);
+    }
+    remove(V2Rows.nodeKey(path), path, entry.expiration(), ended);
+    V2Event event = ending(action, path, entry, now);
+    keep(event);
+    return new Result.Done(event, ended.paths);
+  }
+
+  private V2Event ending(Action action, String path, V2Entry entry, long now) {
+    long index = V2Rows.index(rows) + 1;
+    boolean directory = entry.directory() && action != Action.COMPARE_AND_DELETE;
+    var node = new V2Node(path, null, directory, 0, 0, List.of(), index, entry.created());
+    return new V2Event(action, node, entry.shown(path, now), false);
+  }
+
+  /// The paths of what has ended, as long as there is room for them.
+  private final class Ended {
+    @Nullable List<String> paths = new ArrayList<>();
+
+    void add(String path) {
+      if (paths != null && pace.maybeTell(told(path))) {
+        paths.add(path);
+      } else {
+        paths = null;
+      }
+    }
+  }
+
+  /// A node that is about to end.
+  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  private record Ending(byte[] key, long expiration) {}
+
+  private void removeAll(byte[] prefix, Ended ended) {
+    byte[] from = prefix;
+    byte[] to = Rows.behindPrefix(prefix);
+    for (List<Ending> next = firstOf(from, to); !next.isEmpty(); next = firstOf(from, to)) {
+      for (Ending node : next) {
+        remove(node.key(), V2Rows.path(node.key()), node.expiration(), ended);
+      }
+      from = next.getLast().key();
+      pace.maybeCommitPart();
+    }
+  }
+
+  private List<Ending> firstOf(byte[] from, byte[] to) {
+    var found = new ArrayList<Ending>();
+    var room = new long[] {PORTION_BYTES};
+    rows.scan(
+        from,
+        to,
+        (key, row) -> {
+          found.add(new Ending(key, V2Rows.expirationOf(row)));
+          room[0] -= key.length;
+          return found.size() < PORTION_NODES && room[0] > 0;
+        });
+    return found;
+  }
+
+  private void remove(byte[] key, String path, long expiration, Ended ended) {
+    rows.delete(key);
+    if (expiration != 0) {
+      rows.delete(V2Rows.expirationKey(expiration, path));
+    }
+    ended.add(path);
+  }
+
+  private Result done(V2Event event) {
+    keep(event);
+    return new Result.Done(event, List.of());
+  }
+
+  private void keep(V2Event event) {
+    long index = event.index();
+    rows.put(V2Rows.indexKey(), V2Rows.index(index));
+    rows.put(V2Rows.eventKey(index), V2Rows.event(event));
+    if (index > V2Rows.HISTORY) {
+      rows.delete(V2Rows.eventKey(index - V2Rows.HISTORY));
+    }
+  }
+
+  private void write(String path, V2Entry entry, @Nullable V2Entry old) {
+    if (old != null && old.expiration() != 0) {
+      rows.delete(V2Rows.expirationKey(old.expiration(), path));
+    }
+    rows.put(V2Rows.nodeKey(path), V2Rows.entry(entry));
+    if (entry.expiration() != 0) {
+      rows.put(V2Rows.expirationKey(entry.expiration(), path), Rows.NOTHING);
+    }
+  }
+
+  private void checkWritable(String path) throws RefusedException {
+    if (path.equals("/")) {
+      throw refused(V2Refusal.ROOT_READ_ONLY, "/");
+    }
+  }
+
+  private void compare(String path, V2Entry entry, V2Command.Expected expected)
+      throws RefusedException {
+    if (entry.directory()) {
+      throw refused(V2Refusal.NOT_A_FILE, path.equals("/") ? "" : path);
+    }
+    var differences = new ArrayList<String>(2);
+    if (!expected.value().isEmpty() && !expected.value().equals(entry.value())) {
+      differences.add("[" + expected.value() + " != " + entry.value() + "]");
+    }
+    if (expected.index() != 0 && expected.index() != entry.modified()) {
+      differences.add(
+          "[" + Long.toUnsignedString(expected.index()) + " != " + entry.modified() + "]");
+    }
+    if (!differences.isEmpty()) {
+      throw refused(V2Refusal.COMPARE_FAILED, String.join(" ", differences));
+    }
+  }
+
+  /// Where the path of the first directory ends that is missing above a node; -1 if none is.
+  private int endOfFirstMissing(String path) throws RefusedException {
+    String parent = V2Rows.parent(path);
+    return switch (V2Lookup.find(rows, parent)) {
+      case V2Lookup.Found.Node(V2Entry entry) when entry.directory() -> -1;
+      case V2Lookup.Found.Node _ -> throw refused(V2Refusal.NOT_A_DIRECTORY, parent);
+      case V2Lookup.Found.Nothing(V2Refusal reason, String where)
+          when reason == V2Refusal.KEY_NOT_FOUND ->
+          where.length();
+      case V2Lookup.Found.Nothing(V2Refusal reason, String where) -> throw refused(reason, where);
+    };
+  }
+
+  private boolean hasChildren(String path) {
+    byte[] prefix = V2Rows.childrenOf(path);
+    return !firstOf(prefix, Rows.behindPrefix(prefix)).isEmpty();
+  }
+
+  /// The node, or null when it or a directory above it does not exist.
+  private @Nullable V2Entry findOrNull(String path) throws RefusedException {
+    V2Lookup.Found found = V2Lookup.find(rows, path);
+    return switch (found) {
+      case V2Lookup.Found.Node(V2Entry entry) -> entry;
+      case V2Lookup.Found.Nothing(V2Refusal reason, String where) -> {
+        if (reason != V2Refusal.KEY_NOT_FOUND) {
+          throw refused(reason, where);
+        }
+        yield null;
+      }
+    };
+  }
+
+  private V2Entry find(String path) throws RefusedException {
+    return switch (V2Lookup.find(rows, path)) {
+      case V2Lookup.Found.Node(V2Entry entry) -> entry;
+      case V2Lookup.Found.Nothing(V2Refusal reason, String where) -> throw refused(reason, where);
+    };
+  }
+
+  private V2Entry present(String path) {
+    V2Entry entry = V2Rows.find(rows, path);
+    if (entry == null) {
+      throw Invariant.unreachable("a listed node exists");
+    }
+    return entry;
+  }
+
+  private RefusedException refused(V2Refusal reason, String cause) {
+    return new RefusedException(new Result.Refused(reason, cause, V2Rows.index(rows)));
+  }
+}

@@ -1,0 +1,83 @@
+package io.kvorum.node.core.kv.v2;
+
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.ResponseBudget;
+import io.kvorum.node.core.kv.model.V2Event;
+import io.kvorum.node.core.kv.model.V2Node;
+import io.kvorum.node.core.kv.model.V2Refusal;
+import io.kvorum.node.core.kv.store.KvStore;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// The tree of API v2 as one view shows it; to be read while the view is retained.
+public final class V2View {
+
+  private final V2Rows.V2Reader rows;
+
+  public V2View(KvStore.Reader reader) {
+    rows = V2Rows.of(reader);
+  }
+
+  /// The index of the last change; 0 before the first.
+  public long index() {
+    return V2Rows.index(rows);
+  }
+
+  /// Shows a node with its children, or all below it; what starts with "_" only when it is asked
+  /// for by name: `V2Done`, `V2Refused` or `AnswerTooLarge`.
+  ///
+  /// @param now in nanoseconds since 1970
+  public Outcome get(String path, boolean recursive, long now, ResponseBudget room) {
+    return switch (V2Lookup.find(rows, path)) {
+      case V2Lookup.Found.Nothing(V2Refusal reason, String where) ->
+          new Outcome.V2Refused(V2Event.Action.GET, reason, where, index());
+      case V2Lookup.Found.Node(V2Entry entry) -> {
+        V2Node shown = entry.shown(path, now);
+        V2Node node =
+            entry.directory() ? new V2Subtree(rows, recursive, now, room).maybeRead(shown) : shown;
+        yield node == null
+            ? new Outcome.AnswerTooLarge()
+            : new Outcome.V2Done(
+                0, index(), new V2Event(V2Event.Action.GET, node, null, true), List.of());
+      }
+    };
+  }
+
+  /// The oldest index whose event is kept; 0 if there is none.
+  public long oldestEvent() {
+    return index() == 0 ? 0 : Math.max(1, index() - V2Rows.HISTORY + 1);
+  }
+
+  /// The first kept event from an index on that is wanted; null if there is none.
+  public @Nullable V2Event firstEvent(long from, Predicate<V2Event> wanted) {
+    var found = new ArrayList<V2Event>(1);
+    rows.scan(
+        V2Rows.eventKey(from),
+        V2Rows.eventsTo(),
+        (_, row) -> {
+          V2Event event = V2Rows.event(row);
+          if (wanted.test(event)) {
+            found.add(event);
+          }
+          return found.isEmpty();
+        });
+    return found.isEmpty() ? null : found.getFirst();
+  }
+
+  /// When the next node expires, in nanoseconds since 1970.
+  public OptionalLong nextExpiration() {
+    var first = new ArrayList<Long>(1);
+    rows.scan(
+        V2Rows.expirationsFrom(),
+        V2Rows.expirationsTo(),
+        (key, _) -> {
+          first.add(V2Rows.expiration(key));
+          return false;
+        });
+    return first.isEmpty() ? OptionalLong.empty() : OptionalLong.of(first.getFirst());
+  }
+}

@@ -1,0 +1,53 @@
+package io.kvorum.node.core.replica;
+
+import io.kvorum.node.core.raft.Entry;
+import io.kvorum.node.core.raft.EntryType;
+import io.kvorum.node.core.raft.LogPosition;
+import io.kvorum.node.core.raft.MemberId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+
+/// The entries by which a member goes on alone when its cluster has lost the majority for good: it
+/// votes, and all others leave. They stand behind everything its log holds, and need no quorum.
+public final class ForceNewCluster {
+
+  /// No request of a client.
+  private static final long REQUEST_ID = 0;
+
+  private static final int MAX_LEARNERS = 0;
+
+  private ForceNewCluster() {}
+
+  /// What to write.
+  ///
+  /// @param cluster the members as of some entry
+  /// @param since the entries behind that one; those that change no members may be left out
+  /// @param last the end of the log, with the term that the new entries are of
+  /// @return nothing if there are no others
+  public static List<Entry> of(
+      MemberId self, Cluster cluster, List<Entry> since, LogPosition last) {
+    var others = new TreeSet<>(cluster.members().keySet());
+    for (Entry entry : since) {
+      MemberCodec.Asked asked =
+          entry.type() == EntryType.MEMBERSHIP ? MemberCodec.maybeAsked(entry.data()) : null;
+      if (asked != null) {
+        others.add(asked.request().member());
+      }
+    }
+    others.remove(self);
+    if (others.isEmpty()) {
+      return List.of();
+    }
+    var requests = new ArrayList<MembershipRequest>();
+    requests.add(new MembershipRequest.Promote(self));
+    others.forEach(other -> requests.add(new MembershipRequest.Remove(other)));
+    var entries = new ArrayList<Entry>();
+    for (MembershipRequest request : requests) {
+      byte[] change = MemberCodec.change(REQUEST_ID, MAX_LEARNERS, request).encode();
+      long index = last.index() + 1 + entries.size();
+      entries.add(new Entry(last.term(), index, EntryType.MEMBERSHIP, change));
+    }
+    return entries;
+  }
+}

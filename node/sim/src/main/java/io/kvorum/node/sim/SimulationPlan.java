@@ -1,0 +1,191 @@
+package io.kvorum.node.sim;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+
+/// All that will be done to the world of one run; what follows from it is a function of the seed
+/// and this.
+record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
+  /// Enough for contention on each, and for histories that are quick to judge.
+  static final int KEYS = 3;
+
+  static final int WATCHERS = 2;
+  private static final int TICK = Simulation.TICK;
+
+  SimulationPlan {
+    steps = List.copyOf(steps);
+  }
+
+  static SimulationPlan of(long seed) {
+    SimulationPlan plan = withoutLeases(seed);
+    RandomGenerator random = new Randomness(seed).stream(Randomness.Purpose.LEASES, 0);
+    return random.nextBoolean() ? plan.withLeases(random) : plan;
+  }
+
+  /// The plan of a seed in which nobody holds a lease that is judged.
+  static SimulationPlan withoutLeases(long seed) {
+    RandomGenerator random = new Randomness(seed).stream(Randomness.Purpose.PLAN, 0);
+    FaultProfile climate = FaultProfile.draw(random);
+    List<PlanStep> steps = new Drawing(random, climate).steps();
+    maybeAddBitFlip(steps, climate, new Randomness(seed).stream(Randomness.Purpose.PLAN, 1));
+    return new SimulationPlan(seed, climate, steps);
+  }
+
+  private SimulationPlan withLeases(RandomGenerator random) {
+    double grants = random.nextDouble(0.02, 0.1);
+    double renewals = random.nextDouble(0.1, 1);
+    var merged = new ArrayList<PlanStep>();
+    int number = steps.size();
+    int next = 0;
+    for (int tick = 0; tick < climate.ticks(); tick++) {
+      while (next < steps.size() && steps.get(next).tick() <= tick) {
+        merged.add(steps.get(next++));
+      }
+      if (random.nextDouble() < grants) {
+        int seconds = random.nextInt(4) == 0 ? LeaseClients.LONG_SECONDS : random.nextInt(3, 8);
+        merged.add(new PlanStep(number++, tick, new PlanStep.GrantLease(random.nextInt(1 << 10), seconds)));
+      }
+      if (random.nextDouble() < renewals) {
+        merged.add(new PlanStep(number++, tick, new PlanStep.RenewLease(random.nextInt(1 << 10))));
+      }
+    }
+    return new SimulationPlan(seed, climate, merged);
+  }
+
+  /// At most one, and only where the others can go on without that member.
+  private static void maybeAddBitFlip(List<PlanStep> steps, FaultProfile climate, RandomGenerator random) {
+    if (climate.members() >= 3 && random.nextInt(3) == 0) {
+      int tick = random.nextInt(climate.ticks());
+      var flip = new PlanStep.BitFlip(random.nextInt(climate.members()), random.nextInt(1 << 20), TICK);
+      int place = 0;
+      while (place < steps.size() && steps.get(place).tick() <= tick) {
+        place++;
+      }
+      steps.add(place, new PlanStep(steps.size(), tick, flip));
+    }
+  }
+
+  SimulationPlan with(FaultProfile other, List<PlanStep> fewer) {
+    return new SimulationPlan(seed, other, fewer);
+  }
+
+  /// Draws steps: first how frequent each kind is in this run, then tick by tick.
+  private static final class Drawing {
+    private final RandomGenerator random;
+    private final FaultProfile climate;
+    private final List<PlanStep> steps = new ArrayList<>();
+    private final double writes;
+    private final double reads;
+    private final double swaps;
+    private final double background;
+    private final double moves;
+    private final double membership;
+    private final double transfer;
+    private final double stop;
+    private final double kill;
+    private final double powerLoss;
+    private final double powerLossDuring;
+    private final double diskFailure;
+    private final double diskFull;
+    private final double stall;
+    private final double pause;
+    private final double partition;
+    private final double flap;
+    private final double flush;
+    private int tick;
+
+    Drawing(RandomGenerator random, FaultProfile climate) {
+      this.random = random;
+      this.climate = climate;
+      writes = random.nextDouble(0.05, 0.8);
+      reads = random.nextDouble(0.05, 0.8);
+      swaps = random.nextDouble(0.05, 0.5);
+      background = FaultProfile.sometimes(random, 0.4);
+      moves = random.nextDouble(0.05);
+      membership = FaultProfile.sometimes(random, 0.15);
+      transfer = FaultProfile.sometimes(random, 0.05);
+      stop = FaultProfile.sometimes(random, 0.03);
+      kill = FaultProfile.sometimes(random, 0.05);
+      powerLoss = FaultProfile.sometimes(random, 0.05);
+      powerLossDuring = FaultProfile.sometimes(random, 0.05);
+      diskFailure = FaultProfile.sometimes(random, 0.02);
+      diskFull = FaultProfile.sometimes(random, 0.02);
+      stall = FaultProfile.sometimes(random, 0.03);
+      pause = FaultProfile.sometimes(random, 0.04);
+      partition = FaultProfile.sometimes(random, 0.05);
+      flap = FaultProfile.sometimes(random, 0.2);
+      flush = random.nextDouble(0.02, 0.5);
+    }
+
+    List<PlanStep> steps() {
+      for (tick = 0; tick < climate.ticks(); tick++) {
+        drawClients();
+        drawOperators();
+        drawBadLuck();
+      }
+      return steps;
+    }
+
+    private void maybe(double chance, Supplier<PlanStep.Act> act) {
+      if (random.nextDouble() < chance) {
+        steps.add(new PlanStep(steps.size(), tick, act.get()));
+      }
+    }
+
+    private int member() {
+      return random.nextInt(1 << 10);
+    }
+
+    private int duration(int ticks) {
+      return random.nextInt(1, ticks * TICK);
+    }
+
+    private void drawClients() {
+      maybe(writes, () -> new PlanStep.Put(member(), random.nextInt(KEYS)));
+      maybe(swaps, () -> new PlanStep.CompareAndSet(member(), random.nextInt(KEYS)));
+      maybe(reads, () -> new PlanStep.Get(member(), random.nextInt(KEYS)));
+      maybe(background, this::background);
+      maybe(moves, () -> new PlanStep.MoveWatcher(random.nextInt(WATCHERS), member()));
+    }
+
+    private PlanStep.Act background() {
+      PlanStep.Background.Kind[] kinds = PlanStep.Background.Kind.values();
+      return new PlanStep.Background(member(), kinds[random.nextInt(kinds.length)], random.nextInt(8));
+    }
+
+    private void drawOperators() {
+      maybe(membership, this::membershipChange);
+      maybe(transfer, () -> new PlanStep.Transfer(member()));
+      maybe(stop, () -> new PlanStep.Stop(member(), duration(30)));
+    }
+
+    private PlanStep.Act membershipChange() {
+      int kind = random.nextInt(4);
+      if (kind == 0) {
+        return new PlanStep.AddMember(member(), random.nextInt(4) > 0);
+      }
+      return kind == 1
+          ? new PlanStep.RemoveMember(member(), member())
+          : new PlanStep.PromoteLearner(member());
+    }
+
+    private void drawBadLuck() {
+      maybe(kill, () -> new PlanStep.Kill(member(), duration(60)));
+      maybe(powerLoss, () -> new PlanStep.PowerLoss(member(), duration(60)));
+      maybe(
+          powerLossDuring,
+          () -> new PlanStep.PowerLossDuring(member(), random.nextInt(12), duration(60)));
+      maybe(diskFailure, () -> new PlanStep.DiskFailure(member(), random.nextInt(12), duration(60)));
+      maybe(diskFull, () -> new PlanStep.DiskFull(member(), duration(60)));
+      maybe(stall, () -> new PlanStep.DiskStall(member(), duration(40)));
+      maybe(pause, () -> new PlanStep.Pause(member(), duration(30)));
+      maybe(
+          partition,
+          () -> new PlanStep.Partition(random.nextInt(1 << 7), random.nextBoolean(), duration(40)));
+      maybe(flap, () -> new PlanStep.Flap(member(), member(), duration(1)));
+      maybe(flush, () -> new PlanStep.Flush(member()));
+    }
+  }
+}
