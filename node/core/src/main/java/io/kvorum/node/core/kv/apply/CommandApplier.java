@@ -21,7 +21,7 @@ import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.model.V2Refusal;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.PartialEntry;
-import io.kvorum.node.core.kv.v2.V2Tree;
+import io.kvorum.node.core.kv.v2.V2Store;
 
 import io.kvorum.node.core.invariant.Invariant;
 import java.util.ArrayList;
@@ -410,25 +410,15 @@ final class CommandApplier {
   }
 
   private Outcome change(V2Command command, Committed.CommandEntry entry) {
-    var tree = new V2Tree(workspace.v2(), new Pace(entry));
-    if (command instanceof V2Command.Expire(long now)) {
-      List<V2Tree.Result.Done> ended = tree.expire(now);
-      return new Outcome.V2Expired(
-          state.revision(), ended == null ? null : ended.stream().map(this::done).toList());
-    }
-    return switch (tree.change(command)) {
-      case V2Tree.Result.Done done -> done(done);
-      case V2Tree.Result.Refused(V2Refusal reason, String cause, long at) ->
-          new Outcome.V2Refused(V2Tree.action(command), reason, cause, at);
-    };
+    return workspace.v2().apply(command, state.revision(), new V2MemoryLimit(entry));
   }
 
   /// Writes an entry of API v2 in parts when it becomes too wide. The whole command is done again
   /// by whoever finishes it, so no part of it needs to be remembered.
-  private final class Pace implements V2Tree.Pace {
+  private final class V2MemoryLimit implements V2Store.MemoryLimit {
     private final Committed.CommandEntry entry;
 
-    Pace(Committed.CommandEntry entry) {
+    V2MemoryLimit(Committed.CommandEntry entry) {
       this.entry = entry;
     }
 
@@ -441,14 +431,11 @@ final class CommandApplier {
     }
 
     @Override
-    public boolean maybeTell(long bytes) {
-      return workspace.maybeTell(bytes);
+    public boolean maybeReserveEvents(long bytes) {
+      return workspace.maybeReserveEvents(bytes);
     }
   }
 
-  private Outcome.V2Done done(V2Tree.Result.Done done) {
-    return new Outcome.V2Done(state.revision(), done.event().index(), done.event(), done.ended());
-  }
 
   private Outcome raiseFeatureLevel(int level) {
     FeatureLevelException.check(level);

@@ -19,7 +19,7 @@ import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.PartialEntry;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
-import io.kvorum.node.core.kv.v2.V2Overlay;
+import io.kvorum.node.core.kv.v2.V2Store;
 
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore.Space;
@@ -78,7 +78,7 @@ final class Workspace implements Keyspace {
   private final TreeMap<Bytes, Cell> cells = new TreeMap<>();
   private final Map<Long, Optional<Lease>> leases = new HashMap<>();
   private final KeyCounts.Edit counts;
-  private final V2Overlay v2;
+  private final V2Store v2;
   private KvStore.Batch batch;
   private long bytesAdded;
   private boolean attachmentsChanged;
@@ -106,7 +106,7 @@ final class Workspace implements Keyspace {
     this.bytesAdded = bytesAdded;
     committed = counts;
     batch = store.newBatch();
-    v2 = new V2Overlay(store);
+    v2 = V2Store.over(store);
   }
 
   ApplyBounds bounds() {
@@ -275,19 +275,19 @@ final class Workspace implements Keyspace {
     cell.set(next, next.mod());
     heldBytes += size(key, next);
     KeyValue previous = old == null ? null : previous(key, cell);
-    tell(new Event(Event.Kind.PUT, next.of(key), previous));
+    emit(new Event(Event.Kind.PUT, next.of(key), previous));
   }
 
-  private void tell(Event event) {
-    if (events != null && maybeTell(event.bytes())) {
+  private void emit(Event event) {
+    if (events != null && maybeReserveEvents(event.bytes())) {
       events.add(event);
     } else {
       events = null;
     }
   }
 
-  /// Whether there is room for so many bytes more of what the batch has to tell.
-  boolean maybeTell(long bytes) {
+  /// Reserves memory for the batch's events; false if there is none left.
+  boolean maybeReserveEvents(long bytes) {
     eventBytes += bytes;
     return eventBytes <= bounds.eventBytes();
   }
@@ -306,7 +306,7 @@ final class Workspace implements Keyspace {
     cell.set(null, main);
     KeyValue deleted = KeyValue.deleted(key, main);
     heldBytes += size(key, null);
-    tell(new Event(Event.Kind.DELETE, deleted, previous(key, cell)));
+    emit(new Event(Event.Kind.DELETE, deleted, previous(key, cell)));
   }
 
   /// Notes that a key ended, without what there was of it before.
@@ -361,7 +361,7 @@ final class Workspace implements Keyspace {
     batch.delete(Space.LEASE, Rows.leaseKey(id));
   }
 
-  V2Overlay v2() {
+  V2Store v2() {
     return v2;
   }
 

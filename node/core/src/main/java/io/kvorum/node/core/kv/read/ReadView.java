@@ -1,5 +1,7 @@
 package io.kvorum.node.core.kv.read;
 
+import io.kvorum.node.core.kv.v2.V2Store;
+
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Bytes;
@@ -300,7 +302,7 @@ public final class ReadView implements AutoCloseable {
 
   /// The tree of API v2.
   public V2View v2() {
-    return new V2View(snapshot);
+    return V2Store.view(snapshot);
   }
 
   KvStore.Reader reader() {

@@ -1,5 +1,8 @@
 package io.kvorum.node.core.kv.v2;
 
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.V2Command;
+
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.store.KvStore;
 
@@ -13,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The rows of API v2 in the middle of a batch: those of the store, and over them what the batch
 /// has changed so far.
-public final class V2Overlay implements V2Rows.V2Reader {
+final class V2Overlay implements V2Store, V2Rows.V2Reader {
 
   /// What a change costs beside its bytes.
   private static final int OVERHEAD = 64;
@@ -25,8 +28,13 @@ public final class V2Overlay implements V2Rows.V2Reader {
 
   private int sizeBytes;
 
-  public V2Overlay(KvStore store) {
+  V2Overlay(KvStore store) {
     this.store = store;
+  }
+
+  @Override
+  public Outcome apply(V2Command command, long revision, MemoryLimit limit) {
+    return new V2Tree(this, limit).apply(command, revision);
   }
 
   @Override
@@ -35,12 +43,12 @@ public final class V2Overlay implements V2Rows.V2Reader {
     return row == null ? store.latest().get(Space.V2, key) : arrayOf(row);
   }
 
-  public void put(byte[] key, byte[] value) {
+  void put(byte[] key, byte[] value) {
     changed.put(key, Optional.of(Bytes.wrap(value)));
     sizeBytes += OVERHEAD + key.length + value.length;
   }
 
-  public void delete(byte[] key) {
+  void delete(byte[] key) {
     changed.put(key, Optional.empty());
     sizeBytes += OVERHEAD + key.length;
   }
@@ -49,11 +57,12 @@ public final class V2Overlay implements V2Rows.V2Reader {
     return row.map(Bytes::array).orElse(null);
   }
 
+  @Override
   public int sizeBytes() {
     return sizeBytes;
   }
 
-  /// Moves the changes into the store's batch.
+  @Override
   public void drainTo(KvStore.Batch batch) {
     for (Map.Entry<byte[], Optional<Bytes>> entry : changed.entrySet()) {
       byte[] value = arrayOf(entry.getValue());

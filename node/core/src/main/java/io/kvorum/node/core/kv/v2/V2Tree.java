@@ -1,5 +1,7 @@
 package io.kvorum.node.core.kv.v2;
 
+import io.kvorum.node.core.kv.model.Outcome;
+
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.model.V2Event;
@@ -19,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// A change may be wider than the memory, and a path thousands of levels deep. So nothing recurses,
 /// and it is written in parts, see `PartialEntry`: whoever applies a command to what a part of it
 /// left behind comes to the same state.
-public final class V2Tree {
+final class V2Tree {
 
   /// Nodes that would have ended before the year 2000 were not meant to end.
   private static final long EARLIEST_EXPIRATION = 946_684_800_000_000_000L;
@@ -32,30 +34,26 @@ public final class V2Tree {
   private static final int PORTION_BYTES = 1 << 20;
 
   private final V2Overlay rows;
-  private final Pace pace;
+  private final V2Store.MemoryLimit limit;
 
-  public V2Tree(V2Overlay rows, Pace pace) {
+  V2Tree(V2Overlay rows, V2Store.MemoryLimit limit) {
     this.rows = rows;
-    this.pace = pace;
+    this.limit = limit;
   }
 
-  /// How much of a change there is memory for.
-  public interface Pace {
-
-    /// Everything up to here may be written.
-    void maybeCommitPart();
-
-    /// Whether so many bytes more can be told.
-    boolean maybeTell(long bytes);
-  }
 
   /// What became of a change.
-  public sealed interface Result {
+  private sealed interface Result {
 
     /// It came about.
     ///
     /// @param ended the paths of all nodes that are no more; null if there were too many to hold
-    record Done(V2Event event, @Nullable List<String> ended) implements Result {}
+    record Done(V2Event event, @Nullable List<String> ended) implements Result {
+
+      Outcome.V2Done at(long revision) {
+        return new Outcome.V2Done(revision, event.index(), event, ended);
+      }
+    }
 
     record Refused(V2Refusal reason, String cause, long index) implements Result {}
   }
@@ -73,8 +71,21 @@ public final class V2Tree {
     }
   }
 
+  Outcome apply(V2Command command, long revision) {
+    if (command instanceof V2Command.Expire(long now)) {
+      List<Result.Done> ended = expire(now);
+      return new Outcome.V2Expired(
+          revision, ended == null ? null : ended.stream().map(done -> done.at(revision)).toList());
+    }
+    return switch (change(command)) {
+      case Result.Done done -> done.at(revision);
+      case Result.Refused(V2Refusal reason, String cause, long at) ->
+          new Outcome.V2Refused(action(command), reason, cause, at);
+    };
+  }
+
   /// Every command but `Expire`.
-  public Result change(V2Command command) {
+  private Result change(V2Command command) {
     try {
       return switch (command) {
         case V2Command.Set set -> set(set);
@@ -92,7 +103,7 @@ public final class V2Tree {
   }
 
   /// What a change is called, done or not.
-  public static Action action(V2Command command) {
+  private static Action action(V2Command command) {
     return switch (command) {
       case V2Command.Set _ -> Action.SET;
       case V2Command.Create _ -> Action.CREATE;
@@ -105,25 +116,25 @@ public final class V2Tree {
   }
 
   /// Ends the nodes whose time has come, the earliest first; null if there were too many to tell.
-  public @Nullable List<Result.Done> expire(long now) {
+  private @Nullable List<Result.Done> expire(long now) {
     @Nullable List<Result.Done> done = new ArrayList<>();
     byte[] due = maybeDue(V2Rows.expirationsFrom(), now);
     while (due != null) {
       String path = V2Rows.expiringPath(due);
       V2Entry entry = present(path);
       Result.Done ended = end(Action.EXPIRE, path, entry, now);
-      if (done != null && pace.maybeTell(told(path) + entry.value().length())) {
+      if (done != null && limit.maybeReserveEvents(eventBytes(path) + entry.value().length())) {
         done.add(ended);
       } else {
         done = null;
       }
-      pace.maybeCommitPart();
+      limit.maybeCommitPart();
       due = maybeDue(due, now);
     }
     return done;
   }
 
-  private static long told(String path) {
+  private static long eventBytes(String path) {
     return (long) ResponseBudget.OVERHEAD_BYTES + path.length();
   }
 
@@ -200,7 +211,7 @@ public final class V2Tree {
     }
     for (int end = missing; end > 0; end = path.indexOf('/', end + 1)) {
       rows.put(V2Rows.nodeKey(path.substring(0, end)), V2Rows.entry(V2Entry.newDirectory(index)));
-      pace.maybeCommitPart();
+      limit.maybeCommitPart();
     }
     var entry =
         new V2Entry(
@@ -289,7 +300,7 @@ public final class V2Tree {
     @Nullable List<String> paths = new ArrayList<>();
 
     void add(String path) {
-      if (paths != null && pace.maybeTell(told(path))) {
+      if (paths != null && limit.maybeReserveEvents(eventBytes(path))) {
         paths.add(path);
       } else {
         paths = null;
@@ -309,7 +320,7 @@ public final class V2Tree {
         remove(node.key(), V2Rows.path(node.key()), node.expiration(), ended);
       }
       from = next.getLast().key();
-      pace.maybeCommitPart();
+      limit.maybeCommitPart();
     }
   }
 

@@ -18,7 +18,7 @@ public final class V2View {
 
   private final V2Rows.V2Reader rows;
 
-  public V2View(KvStore.Reader reader) {
+  V2View(KvStore.Reader reader) {
     rows = V2Rows.of(reader);
   }
 
