@@ -1,5 +1,9 @@
 package io.kvorum.node.core.kv.codec;
 
+import java.util.List;
+import java.util.ArrayList;
+import java.util.function.Function;
+
 import io.kvorum.node.core.kv.model.Bytes;
 
 import io.kvorum.node.core.invariant.Invariant;
@@ -17,6 +21,9 @@ public final class ByteReader {
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
+
+  /// Caps the initial capacity of a list, because the encoded size may be forged.
+  private static final int MAX_RESERVED = 16;
 
   private final byte[] array;
   private int at;
@@ -102,6 +109,15 @@ public final class ByteReader {
 
   public String text() {
     return new String(bytes().array(), StandardCharsets.UTF_8);
+  }
+
+  <T> List<T> list(Function<ByteReader, T> read) {
+    int count = count();
+    var list = new ArrayList<T>(Math.min(count, MAX_RESERVED));
+    for (int i = 0; i < count; i++) {
+      list.add(read.apply(this));
+    }
+    return list;
   }
 
   /// Everything that is left.

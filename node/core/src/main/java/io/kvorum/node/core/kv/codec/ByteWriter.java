@@ -1,5 +1,8 @@
 package io.kvorum.node.core.kv.codec;
 
+import java.util.List;
+import java.util.function.Consumer;
+
 import io.kvorum.node.core.kv.model.Bytes;
 
 import java.lang.invoke.MethodHandles;
@@ -86,6 +89,14 @@ public final class ByteWriter {
 
   public ByteWriter text(String text) {
     return bytes(Bytes.wrap(text.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  /// Writes the size of the list, then lets `write` append each element.
+  <T> void list(List<T> list, Consumer<T> write) {
+    varint(list.size());
+    for (T element : list) {
+      write.accept(element);
+    }
   }
 
   public int size() {
