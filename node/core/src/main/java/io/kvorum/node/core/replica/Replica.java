@@ -46,14 +46,10 @@ public final class Replica {
   /// One advance carries out at most so many Readies, so that new inputs are not kept waiting.
   private static final int MAX_READIES = 16;
 
-  /// Commands of one proposal or one forwarded message.
-  private static final int MAX_BATCH_COMMANDS = 4_096;
 
-  /// Their bytes, unless one alone has more.
-  private static final long MAX_BATCH_BYTES = 1 << 20;
 
-  /// A leader looks at its members' progress this often, in election timeouts.
-  private static final int SNAPSHOT_PATIENCE_ELECTIONS = 3;
+  /// How often a leader checks for abandoned snapshot transfers, in election timeouts.
+  private static final int SNAPSHOT_CHECK_ELECTIONS = 3;
 
   private final ReplicaConfig config;
   private final Raft raft;
@@ -63,13 +59,13 @@ public final class Replica {
   private final Answers answers;
   private final ReplicaEvents events;
   private final Publication publication;
-  private final long session;
+  private final ProposalRouter router;
+  private final MembershipAdmission admission;
+  private final LeadershipTransfers transfers;
 
   private final Proposals proposals = new Proposals();
   private final PendingReads reads = new PendingReads();
   private final PeerContacts contacts = new PeerContacts();
-  private final ForwardDeduplicator forwards = new ForwardDeduplicator();
-  private final ArrayDeque<Move> moves = new ArrayDeque<>();
   private final ArrayDeque<Unsent> unsent = new ArrayDeque<>();
 
   private Cluster cluster;
@@ -77,16 +73,15 @@ public final class Replica {
   private int featureLevel;
   private long tick;
   private long leaderSince;
-  private long forwardSequence;
   private long firstOfTerm = Long.MAX_VALUE;
   private @Nullable SnapshotOffer fetching;
-  private boolean dutyUnderWay;
+  private boolean upgradeUnderWay;
   private boolean removed;
 
   /// Whether the first election is still to be hastened.
   private boolean hastensElection;
 
-  /// What members that are gone may have known to be committed when this one became the only one.
+  /// The commit index when this member became the only one. Removed members may have seen it.
   private long knownToOthers;
 
   private boolean stopped;
@@ -102,11 +97,9 @@ public final class Replica {
   /// The term of the entry there.
   private long dispatchedTerm;
 
-  /// Whether something has happened since the last advance began that lets requests go on which it
-  /// had to leave.
-  private boolean mayGoOn;
+  /// Whether something during the last advance unblocked requests that it had left waiting.
+  private boolean hasPendingWork;
 
-  private record Move(MemberId target, Caller caller, long deadline) {}
 
   /// Messages that wait until a Ready is durable.
   private record Unsent(long number, List<Envelope> messages) {}
@@ -135,7 +128,6 @@ public final class Replica {
     this.config = config;
     this.raft = raft;
     this.ids = ids;
-    this.session = ids.next();
     this.cluster = start.cluster();
     this.applied = start.applied();
     this.dispatched = start.applied();
@@ -146,6 +138,9 @@ public final class Replica {
     this.outbox = ports.outbox();
     this.answers = ports.answers();
     this.events = ports.events();
+    this.router = new ProposalRouter(config, raft, proposals, contacts, outbox, this::answer, ids.next());
+    this.admission = new MembershipAdmission(config, raft, contacts);
+    this.transfers = new LeadershipTransfers(raft, this::answer);
     this.removed = cluster.isRemoved(config.self());
     this.hastensElection = config.hastensFirstElection();
   }
@@ -162,7 +157,7 @@ public final class Replica {
       case Request.Proposal proposal -> propose(proposal);
       case Request.Read read -> read(read.caller());
       case Request.ChangeMembership change -> changeMembership(change);
-      case Request.MoveLeadership move -> moveLeadership(move);
+      case Request.MoveLeadership move -> transfers.start(move, tick + config.requestTicks());
     }
   }
 
@@ -197,7 +192,7 @@ public final class Replica {
   }
 
   private void changeMembership(Request.ChangeMembership change) {
-    Optional<MembershipRefusal> refusal = refusal(change.what());
+    Optional<MembershipRefusal> refusal = admission.refusal(change.what(), cluster, tick);
     if (refusal.isPresent()) {
       answer(change.caller(), new Answer.MembershipRefused(refusal.get()));
     } else if (isFull()) {
@@ -215,58 +210,9 @@ public final class Replica {
     }
   }
 
-  private Optional<MembershipRefusal> refusal(MembershipRequest request) {
-    if (request instanceof MembershipRequest.Promote promote) {
-      Optional<MembershipRefusal> refusal = promotionRefusal(promote);
-      if (refusal.isPresent()) {
-        return refusal;
-      }
-    }
-    return config.strictReconfiguration()
-        ? new ReconfigurationRules(cluster, config.self(), healthyContacts()).refusal(request)
-        : Optional.empty();
-  }
 
-  private Optional<MembershipRefusal> promotionRefusal(MembershipRequest.Promote promote) {
-    if (!raft.isLeader()) {
-      return Optional.of(MembershipRefusal.NOT_LEADER);
-    }
-    Optional<MembershipRefusal> unfit = cluster.refusal(promote, config.maxLearners());
-    if (unfit.isPresent()) {
-      return unfit;
-    }
-    Status status = raft.status();
-    boolean ready =
-        status.peers().stream()
-            .filter(peer -> peer.id().equals(promote.member()))
-            .anyMatch(peer -> ReconfigurationRules.isReady(peer.match(), status.syncedIndex()));
-    return ready ? Optional.empty() : Optional.of(MembershipRefusal.LEARNER_NOT_READY);
-  }
 
-  private ReconfigurationRules.Contacts healthyContacts() {
-    long healthySince = tick - config.healthTicks();
-    return new ReconfigurationRules.Contacts() {
-      @Override
-      public boolean held(MemberId member) {
-        return contacts.heldSince(member, healthySince);
-      }
 
-      @Override
-      public boolean down(MemberId member) {
-        return !contacts.isConnected(member);
-      }
-    };
-  }
-
-  private void moveLeadership(Request.MoveLeadership move) {
-    switch (raft.transferLeadership(move.target())) {
-      case TransferOutcome.Started _, TransferOutcome.InProgress _ ->
-          moves.add(new Move(move.target(), move.caller(), tick + config.requestTicks()));
-      case TransferOutcome.AlreadyLeader _ -> answer(move.caller(), new Answer.LeadershipMoved());
-      case TransferOutcome.NotLeader _ -> answer(move.caller(), new Answer.NotLeader());
-      case TransferOutcome.NotVoter _ -> answer(move.caller(), new Answer.BadTransferee());
-    }
-  }
 
   /// A message of another member has arrived.
   public void receive(MemberId from, PeerMessage message) {
@@ -277,56 +223,19 @@ public final class Replica {
       case PeerMessage.Consensus(Message.InstallSnapshot(long term, Snapshot snapshot)) ->
           offered(new SnapshotOffer(from, term, snapshot));
       case PeerMessage.Consensus(Message consensus) -> raft.step(from, consensus);
-      case PeerMessage.Forward forward -> forwarded(from, forward);
-      case PeerMessage.ForwardMembership forward -> forwarded(from, forward);
+      case PeerMessage.Forward forward -> router.forwarded(from, forward, tick);
+      case PeerMessage.ForwardMembership forward -> router.forwarded(from, forward, tick);
       case PeerMessage.NotProposed(long sequence, List<Long> requestIds) ->
           requestIds.reversed().forEach(id -> proposals.again(id, sequence));
       case PeerMessage.ChangeRefused(long requestId, MembershipRefusal reason) ->
-          changeRefused(requestId, reason);
+          router.changeRefused(requestId, reason);
       case PeerMessage.SnapshotFailed _ -> raft.snapshotReport(from, false);
     }
   }
 
-  private void forwarded(MemberId from, PeerMessage.Forward forward) {
-    if (!forwards.isFirst(from, forward.session(), forward.sequence())) {
-      return;
-    }
-    for (byte[] command : forward.commands()) {
-      proposals.add(
-          foreign(
-              new Origin.Peer(from, forward.sequence()),
-              forward.term(),
-              CommandCodec.requestId(command),
-              command,
-              null));
-    }
-  }
 
-  private void forwarded(MemberId from, PeerMessage.ForwardMembership forward) {
-    if (!forwards.isFirst(from, forward.session(), forward.sequence())) {
-      return;
-    }
-    MemberCodec.Asked asked = MemberCodec.asked(MembershipChange.decode(forward.change()));
-    proposals.add(
-        foreign(
-            new Origin.Peer(from, forward.sequence()),
-            forward.term(),
-            asked.requestId(),
-            forward.change(),
-            asked.request()));
-  }
 
-  private Waiting foreign(
-      Origin.Peer origin, long term, long id, byte[] data, @Nullable MembershipRequest change) {
-    return new Waiting(id, data, change, term, tick, tick + config.requestTicks(), origin);
-  }
 
-  private void changeRefused(long requestId, MembershipRefusal reason) {
-    Caller caller = proposals.take(requestId);
-    if (caller != null) {
-      answer(caller, new Answer.MembershipRefused(reason));
-    }
-  }
 
   private void offered(SnapshotOffer offer) {
     boolean stale = offer.term() < leadership.term();
@@ -385,7 +294,7 @@ public final class Replica {
     featureLevel = report.featureLevel();
     applied(report.index());
     events.clusterChanged(cluster);
-    doDuties();
+    maybeUpgradeVersions();
     announceIfReady();
     if (cluster.isRemoved(config.self()) && !removed) {
       removed = true;
@@ -442,9 +351,9 @@ public final class Replica {
     raft.tick();
     expire();
     publish();
-    doDuties();
+    maybeUpgradeVersions();
     if (raft.isLeader()
-        && tick % ((long) SNAPSHOT_PATIENCE_ELECTIONS * config.electionTicks()) == 0) {
+        && tick % ((long) SNAPSHOT_CHECK_ELECTIONS * config.electionTicks()) == 0) {
       giveUpLostSnapshots();
     }
   }
@@ -452,9 +361,7 @@ public final class Replica {
   private void expire() {
     proposals.takeExpired(tick, this::timeOut);
     answerAll(reads.takeExpired(tick), new Answer.TimedOut(Answer.Cause.UNKNOWN));
-    while (!moves.isEmpty() && moves.getFirst().deadline() <= tick) {
-      answer(moves.removeFirst().caller(), new Answer.TransferTimedOut());
-    }
+    transfers.expire(tick);
   }
 
   private void timeOut(Waiting waiting) {
@@ -505,13 +412,13 @@ public final class Replica {
         config.self().value(), own.name(), own.clientUrls(), own.apiVersion(), own.featureLevel());
   }
 
-  private void doDuties() {
-    if (dutyUnderWay || !raft.isLeader()) {
+  private void maybeUpgradeVersions() {
+    if (upgradeUnderWay || !raft.isLeader()) {
       return;
     }
     VersionUpgrades.next(cluster, featureLevel)
         .ifPresent(command -> {
-          dutyUnderWay = true;
+          upgradeUnderWay = true;
           proposeOwn(command, leadership.term(), OwnRequest.Purpose.DUTY);
         });
   }
@@ -536,8 +443,7 @@ public final class Replica {
     stopped = true;
     answerAll(proposals.takeAll(), new Answer.Stopped());
     answerAll(reads.takeExpired(Long.MAX_VALUE), new Answer.Stopped());
-    moves.forEach(move -> answer(move.caller(), new Answer.Stopped()));
-    moves.clear();
+    transfers.stop();
   }
 
   /// Hands leadership to the member most likely to take it quickly, if this one leads and there is
@@ -550,16 +456,16 @@ public final class Replica {
             .isPresent();
   }
 
-  // ---- Acting on them
+  // ---- Processing
 
   /// Acts on the inputs so far.
   public void advance() {
     if (stopped) {
       return;
     }
-    mayGoOn = false;
+    hasPendingWork = false;
     if (!proposals.isIdle()) {
-      proposeWaiting();
+      router.proposeWaiting(leadership, cluster);
     }
     if (reads.wantsRound()) {
       startReadRound();
@@ -571,170 +477,20 @@ public final class Replica {
 
   /// Whether [#advance] has more to do without any new input.
   public boolean hasMore() {
-    return !stopped && (mayGoOn || raft.hasReady());
+    return !stopped && (hasPendingWork || raft.hasReady());
   }
 
-  private void proposeWaiting() {
-    if (raft.isLeader()) {
-      proposeCommands();
-      proposeChanges();
-    } else {
-      returnForeign(proposals.commands());
-      returnForeign(proposals.changes());
-      refuseLeadersOwn(proposals.commands());
-      MemberId leader = leadership.leader();
-      if (!leader.isNone() && !leader.equals(config.self()) && contacts.isConnected(leader)) {
-        forwardCommands(leader);
-        forwardChanges(leader);
-      }
-    }
-  }
 
-  private void proposeCommands() {
-    ArrayDeque<Waiting> queue = proposals.commands();
-    while (!queue.isEmpty()) {
-      var batch = new ArrayList<Waiting>();
-      List<byte[]> commands = takeBatch(queue, batch);
-      if (commands.isEmpty()) {
-        return;
-      }
-      if (!(raft.propose(commands) instanceof ProposeOutcome.Accepted)) {
-        batch.reversed().forEach(queue::addFirst);
-        return;
-      }
-      batch.forEach(waiting -> waiting.proposed(raft.term(), 0));
-    }
-  }
 
-  /// Moves a batch out of the queue.
-  private List<byte[]> takeBatch(ArrayDeque<Waiting> queue, List<Waiting> batch) {
-    var commands = new ArrayList<byte[]>(Math.min(queue.size(), MAX_BATCH_COMMANDS));
-    long bytes = 0;
-    while (!queue.isEmpty() && commands.size() < MAX_BATCH_COMMANDS) {
-      Waiting waiting = queue.getFirst();
-      if (waiting.done) {
-        queue.removeFirst();
-        continue;
-      }
-      if (waiting.onlyInTerm != 0 && !leadsIn(waiting.onlyInTerm)) {
-        queue.removeFirst();
-        refuseNotLeader(waiting);
-        continue;
-      }
-      bytes += waiting.data.length;
-      if (bytes > MAX_BATCH_BYTES && !commands.isEmpty()) {
-        break;
-      }
-      queue.removeFirst();
-      batch.add(waiting);
-      commands.add(waiting.data);
-    }
-    return commands;
-  }
 
-  private boolean leadsIn(long term) {
-    return raft.isLeader() && raft.term() == term;
-  }
 
-  /// It belongs to a term that this member does not lead in. Another member knows by itself that it
-  /// has to send again what was meant for an earlier one.
-  private void refuseNotLeader(Waiting waiting) {
-    Caller caller = proposals.take(waiting.id);
-    if (caller != null) {
-      answer(caller, new Answer.NotLeader());
-    }
-  }
 
-  private void refuseLeadersOwn(ArrayDeque<Waiting> queue) {
-    Iterator<Waiting> all = queue.iterator();
-    while (all.hasNext()) {
-      Waiting waiting = all.next();
-      if (waiting.onlyInTerm != 0) {
-        all.remove();
-        refuseNotLeader(waiting);
-      }
-    }
-  }
 
-  private void proposeChanges() {
-    ArrayDeque<Waiting> queue = proposals.changes();
-    while (!queue.isEmpty()) {
-      Waiting waiting = queue.getFirst();
-      if (!waiting.done && (waiting.onlyInTerm == 0 || leadsIn(waiting.onlyInTerm))) {
-        switch (raft.proposeMembership(MembershipChange.decode(waiting.data))) {
-          case ProposeOutcome.Accepted _ -> waiting.proposed(raft.term(), 0);
-          case ProposeOutcome.Unfit _ -> refuseUnfit(waiting);
-          case ProposeOutcome.ChangePending _,
-              ProposeOutcome.NotLeader _,
-              ProposeOutcome.TooManyRequests _,
-              ProposeOutcome.TransferInProgress _ -> {
-            return;
-          }
-        }
-      }
-      queue.removeFirst();
-    }
-  }
 
-  private void refuseUnfit(Waiting waiting) {
-    MembershipRefusal reason =
-        Optional.ofNullable(waiting.change)
-            .flatMap(change -> cluster.refusal(change, config.maxLearners()))
-            .orElse(MembershipRefusal.MEMBER_NOT_FOUND);
-    switch (waiting.origin) {
-      case Origin.Here _ -> changeRefused(waiting.id, reason);
-      case Origin.Peer(MemberId from, long _) ->
-          outbox.send(from, new PeerMessage.ChangeRefused(waiting.id, reason));
-    }
-  }
 
-  /// What others sent to this member as the leader, which it is not: they shall send it again.
-  private void returnForeign(ArrayDeque<Waiting> queue) {
-    var returned = new LinkedHashMap<Origin.Peer, List<Long>>();
-    Iterator<Waiting> all = queue.iterator();
-    while (all.hasNext()) {
-      Waiting waiting = all.next();
-      if (waiting.origin instanceof Origin.Peer peer) {
-        all.remove();
-        returned.computeIfAbsent(peer, _ -> new ArrayList<>()).add(waiting.id);
-      }
-    }
-    returned.forEach(
-        (peer, ids) -> outbox.send(peer.from(), new PeerMessage.NotProposed(peer.sequence(), ids)));
-  }
 
-  private void forwardCommands(MemberId leader) {
-    ArrayDeque<Waiting> queue = proposals.commands();
-    while (!queue.isEmpty()) {
-      var batch = new ArrayList<Waiting>();
-      List<byte[]> commands = takeBatch(queue, batch);
-      if (!commands.isEmpty()) {
-        forwardSequence++;
-        batch.forEach(waiting -> waiting.proposed(termAt(leader), forwardSequence));
-        outbox.send(
-            leader, new PeerMessage.Forward(session, forwardSequence, leadership.term(), commands));
-      }
-    }
-  }
 
-  private void forwardChanges(MemberId leader) {
-    ArrayDeque<Waiting> queue = proposals.changes();
-    while (!queue.isEmpty()) {
-      Waiting waiting = queue.removeFirst();
-      if (!waiting.done) {
-        waiting.proposed(termAt(leader), ++forwardSequence);
-        outbox.send(
-            leader,
-            new PeerMessage.ForwardMembership(
-                session, forwardSequence, leadership.term(), waiting.data));
-      }
-    }
-  }
 
-  /// The term of the entry that a forwarded proposal becomes, if it becomes one.
-  private long termAt(MemberId leader) {
-    return contacts.keepsTerms(leader) ? leadership.term() : Waiting.UNKNOWN;
-  }
 
   private void startReadRound() {
     if (!raft.isLeader() && !contacts.isConnected(leadership.leader())) {
@@ -768,28 +524,21 @@ public final class Replica {
       reads.confirmed(state.contextId(), state.index());
     }
     ready.readsDropped().forEach(reads::dropped);
-    mayGoOn |= !ready.readsDropped().isEmpty();
+    hasPendingWork |= !ready.readsDropped().isEmpty();
     releaseReads();
   }
 
   private void follow(Leadership now) {
-    mayGoOn = true;
+    hasPendingWork = true;
     boolean otherLeader =
         !now.leader().equals(leadership.leader()) || now.term() != leadership.term();
     leadership = now;
     if (otherLeader) {
       leaderSince = tick;
       firstOfTerm = Long.MAX_VALUE;
-      dutyUnderWay = false;
+      upgradeUnderWay = false;
     }
-    Iterator<Move> waiting = moves.iterator();
-    while (waiting.hasNext()) {
-      Move move = waiting.next();
-      if (move.target().equals(now.leader())) {
-        waiting.remove();
-        answer(move.caller(), new Answer.LeadershipMoved());
-      }
-    }
+    transfers.leaderIs(now.leader());
     events.leadershipChanged(now);
   }
 
@@ -821,7 +570,7 @@ public final class Replica {
     if (term > dispatchedTerm) {
       dispatchedTerm = term;
       proposals.lostBefore(term);
-      mayGoOn = true;
+      hasPendingWork = true;
     }
     stages.apply(new ApplyWork.Entries(committed, callers));
   }
@@ -864,7 +613,7 @@ public final class Replica {
   /// The answer to a request of the replica itself.
   public void ownAnswer(OwnRequest own, Answer answer) {
     switch (own.purpose()) {
-      case DUTY -> dutyUnderWay = false;
+      case DUTY -> upgradeUnderWay = false;
       case PUBLISH -> {
         publication.ended(answer, cluster);
         announceIfReady();
@@ -878,7 +627,7 @@ public final class Replica {
     }
   }
 
-  // ---- What others may know
+  // ---- Queries
 
   /// Whether this member leads alone and so can read without asking anybody: it is the only member,
   /// and its state holds an entry of its term, hence everything acknowledged before. A learner

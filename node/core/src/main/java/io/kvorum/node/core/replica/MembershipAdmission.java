@@ -1,0 +1,88 @@
+package io.kvorum.node.core.replica;
+
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.raft.Entry;
+import io.kvorum.node.core.raft.Envelope;
+import io.kvorum.node.core.raft.Leadership;
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.raft.MembershipChange;
+import io.kvorum.node.core.raft.Message;
+import io.kvorum.node.core.raft.ProposeOutcome;
+import io.kvorum.node.core.raft.Raft;
+import io.kvorum.node.core.raft.ReadIndexOutcome;
+import io.kvorum.node.core.raft.ReadState;
+import io.kvorum.node.core.raft.Ready;
+import io.kvorum.node.core.raft.RoleName;
+import io.kvorum.node.core.raft.Snapshot;
+import io.kvorum.node.core.raft.Status;
+import io.kvorum.node.core.raft.TransferOutcome;
+import io.kvorum.node.core.replica.Proposals.Origin;
+import io.kvorum.node.core.replica.Proposals.Waiting;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Decides whether a membership request may be proposed. Only a leader promotes, and only a learner
+/// that has caught up. In strict mode the [ReconfigurationRules] apply too.
+final class MembershipAdmission {
+
+  private final ReplicaConfig config;
+  private final Raft raft;
+  private final PeerContacts contacts;
+
+  MembershipAdmission(ReplicaConfig config, Raft raft, PeerContacts contacts) {
+    this.config = config;
+    this.raft = raft;
+    this.contacts = contacts;
+  }
+
+  Optional<MembershipRefusal> refusal(MembershipRequest request, Cluster cluster, long tick) {
+    if (request instanceof MembershipRequest.Promote promote) {
+      Optional<MembershipRefusal> refusal = promotionRefusal(promote, cluster);
+      if (refusal.isPresent()) {
+        return refusal;
+      }
+    }
+    return config.strictReconfiguration()
+        ? new ReconfigurationRules(cluster, config.self(), healthyContacts(tick)).refusal(request)
+        : Optional.empty();
+  }
+
+  private Optional<MembershipRefusal> promotionRefusal(MembershipRequest.Promote promote, Cluster cluster) {
+    if (!raft.isLeader()) {
+      return Optional.of(MembershipRefusal.NOT_LEADER);
+    }
+    Optional<MembershipRefusal> unfit = cluster.refusal(promote, config.maxLearners());
+    if (unfit.isPresent()) {
+      return unfit;
+    }
+    Status status = raft.status();
+    boolean ready =
+        status.peers().stream()
+            .filter(peer -> peer.id().equals(promote.member()))
+            .anyMatch(peer -> ReconfigurationRules.isReady(peer.match(), status.syncedIndex()));
+    return ready ? Optional.empty() : Optional.of(MembershipRefusal.LEARNER_NOT_READY);
+  }
+
+  private ReconfigurationRules.Contacts healthyContacts(long tick) {
+    long healthySince = tick - config.healthTicks();
+    return new ReconfigurationRules.Contacts() {
+      @Override
+      public boolean held(MemberId member) {
+        return contacts.heldSince(member, healthySince);
+      }
+
+      @Override
+      public boolean down(MemberId member) {
+        return !contacts.isConnected(member);
+      }
+    };
+  }
+
+}
