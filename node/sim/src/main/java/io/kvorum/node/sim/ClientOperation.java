@@ -1,7 +1,7 @@
 package io.kvorum.node.sim;
 
-/// What a client asked of one key, when, and what came of it. Values are numbers, each written by
-/// one operation only; 0 is no value.
+/// A client's operation on one key, with its times and result. Each value is a number that only one
+/// operation writes; 0 means no value.
 final class ClientOperation {
   static final long NOTHING = 0;
 

@@ -2,7 +2,7 @@ package io.kvorum.node.sim;
 
 import java.util.PriorityQueue;
 
-/// What will happen, and when: the only clock of a simulation.
+/// The scheduled events of a simulation, and its only clock.
 final class EventQueue {
   private record Event(long time, long sequence, Runnable action) implements Comparable<Event> {
     @Override

@@ -2,10 +2,10 @@ package io.kvorum.node.sim;
 
 import java.util.random.RandomGenerator;
 
-/// How the world of one run is made. Each fault is absent from some runs, so that others can be
-/// frequent without drowning everything: the seed draws which, and how much.
+/// The faults of one run and their rates, drawn from the seed. Each fault is absent from some runs,
+/// so that others can be frequent without stopping all progress.
 ///
-/// Times are in units of a hundredth of a tick; chances are per message or per tick of the world.
+/// Times are in hundredths of a tick. Probabilities are per message or per tick.
 ///
 /// @param members how many members found the cluster
 /// @param ticks how long faults go on

@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Everybody who writes and reads keys, and the history of what they asked and heard.
+/// The clients that write and read keys, and the history of their requests and responses.
 final class KvClients {
   private final Simulation world;
   private final List<ClientOperation> history = new ArrayList<>();

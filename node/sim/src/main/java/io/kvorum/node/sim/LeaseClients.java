@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Clients that hold leases, and what they are promised: one that was granted or renewed lives for
-/// its time, one that lives is not said to be gone, and one that nobody renews ends.
+/// The clients that hold leases. They check that a lease lives for its TTL after a grant or
+/// renewal, that a live lease is never reported as gone, and that an abandoned lease expires.
 ///
-/// Clocks of members differ, and so do their opinions for a while about who leads: a promise is
-/// shorter by as much. Renewals go to any member that believes to lead.
+/// The guaranteed time allows for clock drift and for disagreement about the leader. Renewals go to
+/// any member that believes it is the leader.
 final class LeaseClients {
   static final LeaseSettings SETTINGS =
       new LeaseSettings(Simulation.TICK, Simulation.ELECTION_TICKS, 3);

@@ -10,16 +10,16 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Decides whether the operations on one key can be put into one order that explains every answer
-/// and respects real time: the search of Wing and Gong with Lowe's memory of what was tried.
+/// Checks that the operations on one key are linearizable, with the algorithm of Wing and Gong and
+/// Lowe's memoization.
 ///
-/// Events, the beginnings and ends of operations, stand in a list by time. The search takes any
-/// operation that has begun before the first end in the list and tries it next; it may not go past
-/// an end, because that operation must have taken effect by then. An operation of unknown fate has
-/// no end: it may be taken at any time or stay in the list for ever.
+/// Invocations and responses are listed by time. The search picks any operation invoked before the
+/// first remaining response and tries it next. It cannot pass a response, because that operation
+/// must have taken effect by then. An operation with an unknown outcome has no response, so it may
+/// be picked at any time or never.
 ///
-/// It asks nothing of the store but its answers. (The black-box suite judges by the store's
-/// revisions instead, which is linear but trusts their order.)
+/// The check uses only responses. The black-box suite uses the store's revisions instead, which
+/// takes linear time but trusts their order.
 final class LinearizabilityChecker {
   /// More are not tried: the histories of a run need a few thousand.
   private static final int MAX_TRIALS = 60_000;

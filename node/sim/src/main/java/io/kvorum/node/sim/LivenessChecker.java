@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// What a cluster without faults must achieve, and within which time.
+/// Checks that a cluster without faults makes progress within a time limit.
 final class LivenessChecker {
   /// For each goal. Several elections may be needed: timeouts are drawn, and votes may split.
   private static final int MAX_TICKS = 60 * Simulation.ELECTION_TICKS;

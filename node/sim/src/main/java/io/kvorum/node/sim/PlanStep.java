@@ -1,12 +1,12 @@
 package io.kvorum.node.sim;
 
-/// One thing that somebody does to the world at a tick: a client, an operator, or bad luck. A plan
-/// is a list of these; leaving some out makes a smaller plan, which is how a failure is shrunk.
+/// One action at a given tick: a client request, an operator's change or a fault. Shrinking a
+/// failure omits steps from the plan.
 ///
-/// Members are meant by number, modulo how many there are by then. Durations are in units of a
-/// hundredth of a tick.
+/// Members are addressed by number, modulo the member count at that time. Durations are in
+/// hundredths of a tick.
 ///
-/// @param number of its own in the plan, also when others are left out
+/// @param number the step's number in the original plan; shrinking does not change it
 record PlanStep(int number, int tick, Act act) {
 
   /// What is done.

@@ -1,6 +1,6 @@
 package io.kvorum.node.sim;
 
-/// A mistake planted in the simulated driver, to prove that the checks find it.
+/// A deliberate bug in the simulated driver, to prove that the checks find it.
 public enum PlantedBug {
   /// The driver as it should be.
   NONE,

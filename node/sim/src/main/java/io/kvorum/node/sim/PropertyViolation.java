@@ -3,8 +3,7 @@ package io.kvorum.node.sim;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// A run in which something happened that must not: what, under which circumstances, and how it
-/// came to that.
+/// A run violated a property. The message names the property, the seed, the steps and the timeline.
 public final class PropertyViolation extends AssertionError {
   private static final long serialVersionUID = 1L;
 

@@ -3,8 +3,8 @@ package io.kvorum.node.sim;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
-/// Where the random numbers of a run come from: a stream of its own for each purpose, so that a
-/// change in one place (a step left out while shrinking, say) leaves the numbers elsewhere alone.
+/// The random numbers of a run, in a separate stream for each purpose. Omitting a step while
+/// shrinking thus leaves the other streams unchanged.
 record Randomness(long seed) {
   private static final long GOLDEN = 0x9E3779B97F4A7C15L;
 

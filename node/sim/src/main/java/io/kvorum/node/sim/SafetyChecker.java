@@ -24,8 +24,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// Sees all members at once and knows what must never be: the safety properties of the raft paper,
-/// and what clients were promised.
+/// Observes all members and checks the safety properties of the Raft paper and the guarantees to
+/// clients.
 final class SafetyChecker {
   /// The hash over all of a state is compared at every so many entries; it costs a walk.
   private static final int HASH_INTERVAL = 16;

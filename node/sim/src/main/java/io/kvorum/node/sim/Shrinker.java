@@ -3,8 +3,7 @@ package io.kvorum.node.sim;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Finds a smaller plan that violates the same property: without the steps that do not matter, and
-/// in a better world if that will do.
+/// Finds a smaller plan that violates the same property, by omitting steps and faults.
 final class Shrinker {
   /// Runs that may be spent; each takes a few milliseconds.
   private static final int MAX_RUNS = 400;

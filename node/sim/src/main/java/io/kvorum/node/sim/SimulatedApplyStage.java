@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Applies committed entries, after a while, several pieces of work at once: the view is published,
-/// agreement is told, callers are answered, watchers get the events.
+/// The apply stage. After a delay it applies several tasks at once, publishes the view, reports to
+/// the replica, answers callers and notifies watchers.
 final class SimulatedApplyStage {
   private static final int MAX_CHANGES_OF_A_COMPACTION_STEP = 3;
 

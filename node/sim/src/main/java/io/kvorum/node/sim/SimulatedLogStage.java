@@ -10,7 +10,7 @@ import java.util.ArrayDeque;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Makes the log durable: everything that waits becomes one write and one sync, after a while.
+/// The log stage. After a delay it makes all waiting tasks durable with one write and one sync.
 final class SimulatedLogStage {
   private static final long NONE = 0;
 

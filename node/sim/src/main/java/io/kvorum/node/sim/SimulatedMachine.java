@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// The machine of one member: what outlives its process, and what can happen to both.
+/// A member's machine: the storage that outlives its process, and the faults of both.
 ///
-/// On its disk is the log, whose un-synced writes a power loss may drop, tear or reorder. Its store
-/// keeps what was flushed, and perhaps some batches more, in order.
+/// A power loss may drop, tear or reorder the log's unsynced writes. The store keeps what was
+/// flushed, and possibly some later batches, in order.
 final class SimulatedMachine {
   /// A process that ended by itself is started again after this time.
   private static final int RESTART_AFTER = 10 * Simulation.TICK;

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
-/// Links between members that delay, lose, double, reorder and break.
+/// Links between members that delay, lose, duplicate and reorder messages, and that break.
 final class SimulatedNetwork {
   private record Link(MemberId from, MemberId to) implements Comparable<Link> {
     @Override

@@ -49,8 +49,8 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// One life of a member's process: the real replica, log and state machine, driven as the server
-/// drives them, in three stages that take turns as the schedule says.
+/// One run of a member's process, from start to crash. It drives the real replica, log and state
+/// machine as the server does, in three stages that the event queue interleaves.
 final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEvents {
   private static final LogPosition FOUNDED = new LogPosition(1, 1);
   private static final long CLUSTER_ID = 0xc1;

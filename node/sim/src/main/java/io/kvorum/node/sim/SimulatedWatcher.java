@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Follows all changes: the events of each batch while it stays with one member, and history where
-/// it moves to another or a snapshot replaces the state. [SafetyChecker#watched] checks that it misses
-/// none, sees none twice, and sees them in order.
+/// Watches all keys. It receives each batch's events while it stays with one member, and reads
+/// history after it switches members or a snapshot is installed. [SafetyChecker#watched] checks
+/// that it sees every change once and in order.
 final class SimulatedWatcher {
   private static final EventQuery.Bounds SMALL_PAGES = new EventQuery.Bounds(3, 1 << 20, 5);
 

@@ -17,16 +17,15 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// A whole cluster in one thread: everything that happens follows from the seed.
+/// A whole cluster in one thread. The seed determines everything that happens.
 ///
-/// A run has two parts. First the [SimulationPlan] is carried out: clients write and read, members join and
-/// leave, faults come and go, and the [SafetyChecker] checks safety at every step. Then all faults end,
-/// and the cluster must become live: elect a leader, commit, and bring everybody to the same state,
-/// within a bound. At last the clients' histories are judged.
+/// First the [SimulationPlan] runs: clients write and read, members join and leave, faults come and
+/// go, and the [SafetyChecker] checks every step. Then all faults end, and the cluster must elect a
+/// leader, commit and converge within a time limit. Finally the clients' histories are checked for
+/// linearizability.
 ///
-/// What runs is what a member runs in production: consensus, replica, state machine, and the log
-/// with its format and recovery. The disks, the network, the clock and the drivers of the stages
-/// are simulated.
+/// Raft, the replica, the state machine and the log are the production code. Disks, network, clock
+/// and the stages' drivers are simulated.
 public final class Simulation {
   /// One tick in units of the [EventQueue].
   static final int TICK = 100;

@@ -5,8 +5,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/// All that will be done to the world of one run; what follows from it is a function of the seed
-/// and this.
+/// All steps of one run. The seed and the plan determine the run completely.
 record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
   /// Enough for contention on each, and for histories that are quick to judge.
   static final int KEYS = 3;

@@ -6,10 +6,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.LongSupplier;
 
-/// Runs seed after seed, as long as wanted, and tells how it goes.
-///
-/// Seeds follow one another from a first one, so that a soak can be done again, and those that have
-/// failed stand in its last lines.
+/// Runs consecutive seeds and reports progress. A soak can be repeated from its first seed, and its
+/// last lines list the seeds that failed.
 final class Soak {
   /// Seconds between two lines of progress.
   private static final int PROGRESS_SECONDS = 5;

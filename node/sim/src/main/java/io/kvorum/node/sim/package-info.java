@@ -1,4 +1,5 @@
-/// Whole clusters in one thread from one seed.
+/// A deterministic simulator: runs a whole cluster with faults in one thread, from one seed. Start
+/// at `Simulation`.
 @NullMarked
 package io.kvorum.node.sim;
 

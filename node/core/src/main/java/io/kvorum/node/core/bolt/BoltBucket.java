@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A bucket to be written: its name, how much it holds, and its rows, which are walked once.
+/// A bucket to be written: its name, its totals, and its rows, which are iterated once.
 public record BoltBucket(String name, BoltTotals totals, Supplier<BoltRows> rows) {
 
   /// A bucket whose rows are in memory.

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A bbolt file that is read: one leaf and the branches above it are in memory at a time. Whatever
-/// its bytes are, it ends with entries in ascending order or with a `DamagedBoltException`.
+/// Reads a bbolt file, holding one leaf and its ancestors in memory at a time. For any input it
+/// yields entries in ascending order or throws [DamagedBoltException].
 public final class BoltFile {
 
   private static final int MIN_PAGE_BYTES = 1_024;

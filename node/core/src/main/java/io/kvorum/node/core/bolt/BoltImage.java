@@ -11,12 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// A whole bbolt file that is never on a disk nor in memory: its places are given out by the totals
-/// of its buckets, then it is written front to back in one walk over their rows.
+/// Streams a bbolt file without holding it in memory or on disk. It assigns pages from the totals
+/// of the buckets, then writes the file front to back in one pass over their rows.
 ///
-/// The first pages name the root and the number of pages, so these must be known at the start, when
-/// no row has been read in order. What a tree does not need of its place is free, and stands in the
-/// free list, as pages do in any bbolt file.
+/// The meta pages come first and name the root and the page count, so both must be known before any
+/// row is read. Pages that a tree does not use go into the free list.
 ///
 /// ```
 /// 0, 1  meta pages, equal but for their transaction

@@ -1,7 +1,7 @@
 package io.kvorum.node.core.bolt;
 
-/// How much a bucket holds. It is known before the first row is written, and does not depend on the
-/// order in which rows are counted.
+/// The size of a bucket. It is known before the first row is written and does not depend on the
+/// order of the rows.
 ///
 /// @param rows how many
 /// @param bytes of all keys and values

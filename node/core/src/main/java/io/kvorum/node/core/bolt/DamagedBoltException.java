@@ -1,6 +1,6 @@
 package io.kvorum.node.core.bolt;
 
-/// A file that is no sound bbolt file.
+/// The file is not a valid bbolt file.
 public final class DamagedBoltException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

@@ -2,10 +2,10 @@ package io.kvorum.node.core.bolt;
 
 import java.util.Arrays;
 
-/// A leaf page that is being filled. It goes on for as many pages as its rows take.
+/// A leaf page being filled. It overflows into as many pages as its rows need.
 ///
-/// The table of its elements and what stands behind it are two arrays, since nobody knows how long
-/// the table gets before the last row is there.
+/// The element table and the data are separate arrays, because the table's length is known only
+/// after the last row.
 final class LeafPage {
 
   private static final int INITIAL_ROWS = 64;

@@ -2,9 +2,8 @@ package io.kvorum.node.core.bolt;
 
 import java.util.Arrays;
 
-/// The pages of one level of a bucket's tree: the first key in each, and where each begins. This is
-/// all that is kept of what was written until the level above is, so it is packed: some 30 bytes a
-/// page.
+/// The first key and the position of each page on one level of a bucket's tree. It is kept until
+/// the level above is written, so it is packed to about 30 bytes per page.
 final class PageList {
 
   private static final int INITIAL_PAGES = 16;

@@ -12,8 +12,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A log store in memory that behaves like one on a disk: what was written is visible at once, and
-/// what was not synced may be gone after a crash. For tests and simulations.
+/// An in-memory log that behaves like one on disk: writes are visible immediately, and unsynced
+/// writes may be lost in a crash.
 public final class MemoryLog implements LogView {
   /// What a disk holds.
   private static final class Content {

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// A store in memory with the crash behaviour of a real one: what was written after the last flush
-/// is lost, or any number of whole batches from its end. For tests and the simulator.
+/// An in-memory store that crashes like a real one: it loses any number of whole batches written
+/// since the last flush.
 public final class MemoryStore implements KvStore {
 
   /// So many contents that were not asked to be flushed are kept for a crash to choose from.

@@ -14,12 +14,12 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// A folder in memory that behaves like one on a real disk when the power goes: of everything not
-/// synced, each sector, each file's size and each change of the folder survives or not, as the
-/// random numbers say. A sector that was written several times may survive in any of its versions.
+/// An in-memory directory that behaves like a real one in a power loss. Each unsynced sector, file
+/// size and directory change survives at random. A sector that was written several times may
+/// survive in any of its versions.
 ///
-/// An operation can be made to fail, or to be the one during which the power goes. After
-/// `powerLoss` or `kill` the files opened before are gone; open them again, as a new process would.
+/// An operation can be set up to fail, or to trigger the power loss. After `powerLoss` or `kill`,
+/// open files are invalid and must be reopened.
 public final class SimulatedDisk implements SegmentFiles {
 
   public static final int SECTOR_BYTES = 512;

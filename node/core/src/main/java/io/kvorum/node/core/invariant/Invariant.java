@@ -1,10 +1,10 @@
 package io.kvorum.node.core.invariant;
 
-/// What must always hold, checked in production as in tests.
+/// Assertions that are checked in production as well as in tests.
 ///
-/// A broken invariant is a bug of ours: going on could damage data, so it is an [Error] that no
-/// code catches to continue, and the process stops. The overloads with numbers allocate nothing
-/// while the condition holds; they stand on hot paths.
+/// A violation is a bug, and continuing could damage data. It is therefore an [Error] that stops
+/// the process. The overloads with numbers do not allocate while the condition holds, so they suit
+/// hot paths.
 public final class Invariant {
   private Invariant() {}
 

@@ -4,9 +4,9 @@ import io.kvorum.node.core.kv.model.Lease;
 import java.util.ArrayList;
 import java.util.List;
 
-/// One lease with its deadline. The deadline means something on the leader only.
+/// One lease and its deadline. Only the leader uses the deadline.
 ///
-/// Guarded by its own monitor: a renewal and an expiry never both win.
+/// Guarded by its own monitor, so a renewal and an expiry never both succeed.
 public final class LeaseClock {
   private final long id;
   private final long ttlSeconds;

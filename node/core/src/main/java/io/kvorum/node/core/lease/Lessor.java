@@ -16,24 +16,22 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// Keeps the clocks of all leases, which run on the leader only.
+/// Tracks the deadlines of leases. Leases expire only on the leader.
 ///
-/// Which leases there are is known from the log, on every member. A member that becomes the leader
-/// starts all clocks anew, with an election timeout on top: nobody could renew while there was no
-/// leader. It does so once it has applied an entry of its own term, and with that all that leaders
-/// before it were told: earlier it may not know that a lease was given more time. When a clock runs
-/// out the lease is not gone: its revocation is proposed, valid only in the term in which it was
-/// decided, so that a deposed leader revokes nothing.
+/// Every member knows the leases from the log. A new leader restarts all clocks and adds an
+/// election timeout, because clients could not renew without a leader. It first applies an entry of
+/// its own term, so that it has seen every extension that earlier leaders logged. When a lease
+/// expires, the leader proposes its revocation. The proposal is valid only in that term, so a
+/// deposed leader revokes nothing.
 ///
-/// Clocks stand in a wheel of slots by the time at which they must be looked at next. A renewal
-/// moves only the deadline; the clock is put into its new slot when its old one comes.
+/// The clocks are kept in a timing wheel. A renewal only moves the deadline; the clock moves to its
+/// new slot when the old slot is due.
 ///
-/// Times are of one clock that never goes back, in nanoseconds; it is the caller's. After a pause
-/// of the process clocks look as if they had run out, while clients could not renew, and a leader
-/// may have been deposed without knowing: then a quorum is asked first whether this member still
-/// leads.
+/// Times are nanoseconds on the caller's monotonic clock. After a process pause, leases look
+/// expired although clients could not renew, and the leader may have been deposed. It therefore
+/// first confirms its leadership with a quorum.
 ///
-/// Threads: `tick`, `lead` and `follow` belong to one; the rest may be called from any.
+/// Threads: one thread calls `tick`, `lead` and `follow`; any thread may call the rest.
 public final class Lessor {
   /// Revocations proposed in one tick, twice a second: a mass expiry must not starve clients.
   private static final int MAX_REVOKES_PER_TICK = 500;

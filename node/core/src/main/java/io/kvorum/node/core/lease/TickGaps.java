@@ -1,12 +1,11 @@
 package io.kvorum.node.core.lease;
 
-/// Knows how long consensus may have stood still: since its last tick, or in a gap just before it.
+/// Measures how long Raft may have been paused: since its last tick, or in a gap just before it.
 ///
-/// A process that was paused runs its overdue tick first, and looks punctual from then on, while it
-/// may have been deposed. So a gap counts for a while behind its end, until the lessor has looked
-/// after itself.
+/// A paused process runs its overdue tick first and then looks healthy, although it may have been
+/// deposed. So a gap keeps counting for a while after it ends, until the lessor has seen it.
 ///
-/// Threads: `ticked` belongs to one, `since` may be asked from any.
+/// Threads: one thread calls `ticked`; any thread may call `since`.
 public final class TickGaps {
   private static final long REMEMBERED_NANOS = 2 * Lessor.TICK_NANOS;
 

@@ -1,4 +1,4 @@
-/// The time of leases, which runs on the leader only.
+/// Lease deadlines and expiry, which the leader tracks.
 @NullMarked
 package io.kvorum.node.core.lease;
 

@@ -7,9 +7,8 @@ import io.kvorum.node.core.raft.HardState;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/// The batch that waits for its write: a record under construction in one direct buffer, into which
-/// the bytes of each entry are copied once. An entry is its length, its type, its term and its
-/// data.
+/// The batch record being built, in one direct buffer. Each entry is copied into it once, as
+/// length, type, term and data.
 final class BatchBuffer {
 
   /// A batch is closed when it holds this much: reading one old entry reads its whole record.

@@ -1,8 +1,7 @@
 package io.kvorum.node.core.log;
 
-/// What was durable is no longer readable: not a torn tail, which recovery cuts by itself, but lost
-/// or altered data that this member may have acknowledged. It must not go on with less than it
-/// promised.
+/// Durable data in the log is lost or altered. This is not a torn tail, which recovery truncates.
+/// The member may have acknowledged the data, so it must not continue.
 public final class DamagedLogException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

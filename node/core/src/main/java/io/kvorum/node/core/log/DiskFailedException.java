@@ -1,7 +1,7 @@
 package io.kvorum.node.core.log;
 
-/// A file operation failed. For a write or a sync of the log this is the end of the process: after
-/// a failed sync nobody knows what is on the disk, and a second try may report success wrongly.
+/// A file operation failed. A failed write or sync of the log ends the process: the disk's content
+/// is unknown afterwards, and a retry may falsely succeed.
 public class DiskFailedException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

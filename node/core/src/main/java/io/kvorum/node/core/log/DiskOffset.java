@@ -1,6 +1,6 @@
 package io.kvorum.node.core.log;
 
-/// A place in the log's files: everything in an earlier segment lies before it.
+/// A position in the log's files, ordered by segment and then by offset.
 record DiskOffset(long segment, int offset) implements Comparable<DiskOffset> {
 
   @Override

@@ -12,21 +12,21 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The replicated log of one member on disk: entries and hard state, in segments.
+/// The write-ahead log of one member: entries and hard state, in segment files.
 ///
-/// `append` gathers a batch in memory, `sync` writes it as one record and makes it durable with one
-/// sync. A record may replace a suffix of the log. What `sync` has returned for is there after a
-/// power loss at any moment, whole, or `open` says that the disk has lost it; what it has not
-/// returned for is there in part or not at all, but always as whole batches in order.
+/// `append` collects a batch in memory. `sync` writes the batch as one record and makes it durable.
+/// A record may replace a suffix of the log. Once `sync` has returned, the batch survives a power
+/// loss, or `open` reports that the disk has lost it. Of later batches, a prefix of whole batches
+/// may survive.
 ///
-/// How segments follow one another: a new one is made from a prepared or recycled file. Its header
-/// names the end of the segment before it, and is durable before the file bears its name. Opening a
-/// log always begins a new segment: that cuts off a torn tail for good, because bytes behind the
-/// end that the header names are dead, whatever they are.
+/// A new segment is made from a preallocated or recycled file. Its header records where the
+/// previous segment ends, and is durable before the file gets its name. Opening a log always starts
+/// a new segment. That truncates a torn tail permanently, because bytes after the recorded end are
+/// ignored.
 ///
-/// Threads: `append`, `sync`, `restart` and `close` belong to one thread, `maintain` to one
-/// (perhaps another); all else may be called from anywhere. The monitor guards memory only; it is
-/// never held during a file operation.
+/// Threads: one thread calls `append`, `sync`, `restart` and `close`, and one (possibly another)
+/// calls `maintain`. Any thread may call the rest. The monitor guards only memory and is never held
+/// during a file operation.
 public final class Log implements LogView, AutoCloseable {
 
   private static final int READ_WINDOW_BYTES = 64 << 10;

@@ -5,16 +5,16 @@ import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.MemberId;
 import org.jspecify.annotations.Nullable;
 
-/// How log and state of a member fit together when it starts.
+/// Checks at startup that the log and the state fit together.
 ///
-/// Nothing is applied before it is durable in the own log, so a log that is sound holds the last
-/// entry that the state has applied, or begins right behind it. There is one exception: a snapshot
-/// is installed first and the log begun anew behind it afterwards, and the member may die in
-/// between. The installed state says so itself, by a mark that is removed once the log follows it.
+/// An entry is applied only after it is durable in the local log. A healthy log therefore contains
+/// the last applied entry or begins right after it. There is one exception: a member may crash
+/// after installing a snapshot and before restarting its log. The installed state carries a mark
+/// until the log has been restarted.
 ///
-/// Without that mark, a log that lacks what the state has applied has lost it, and with it perhaps
-/// entries and votes that others count on: the member must not go on, for it could help to elect a
-/// leader that lacks what is acknowledged.
+/// Without that mark, a log that lacks applied entries has lost data, perhaps including entries and
+/// votes that others rely on. The member must stop, because it could help to elect a leader that
+/// lacks acknowledged entries.
 public final class LogAlignment {
   private LogAlignment() {}
 

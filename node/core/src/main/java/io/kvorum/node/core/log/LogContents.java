@@ -7,9 +7,9 @@ import io.kvorum.node.core.raft.LogView;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What the log holds, in memory: where it starts and ends, the terms, where to find each entry on
-/// disk, and the newest entries themselves. It grows with the bytes of the log, not with the number
-/// of entries: terms are kept as runs, places as one mark per few kilobytes.
+/// The in-memory index of the log: its first and last position, the terms, where entries are on
+/// disk, and the newest entries. Its size depends on the log's bytes, not on the number of entries:
+/// terms are stored as runs, and offsets once every few kilobytes.
 final class LogContents {
 
   /// Reading an entry walks the records from the mark before it: at most about this far.

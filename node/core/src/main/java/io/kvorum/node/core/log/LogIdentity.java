@@ -1,6 +1,6 @@
 package io.kvorum.node.core.log;
 
-/// Whose log it is; stands in the header of every segment.
+/// The cluster and member that own a log. Every segment header records it.
 public record LogIdentity(long clusterId, long memberId) {
 
   @Override

@@ -3,7 +3,7 @@ package io.kvorum.node.core.log;
 import io.kvorum.node.core.raft.Entry;
 import org.jspecify.annotations.Nullable;
 
-/// A queue of entries with access by place.
+/// A queue of entries with random access.
 final class RecentEntries {
 
   private static final int INITIAL_CAPACITY = 64;

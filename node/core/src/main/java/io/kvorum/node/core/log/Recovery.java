@@ -10,16 +10,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Finds out what the segments hold. It changes nothing on disk.
+/// Reads the segments at startup. It changes nothing on disk.
 ///
-/// Each header names the segment before it, where that one ends and the CRC it ends with; so the
-/// newest segment leads back, segment by segment, to the one where the log begins or up to which it
-/// was compacted. Whatever lies beside this chain, in files or behind the end of one, is dead. All
-/// of a segment that has a successor was durable, so each flaw in it is damage.
+/// Each header names the previous segment, its end and its last CRC. This chain leads from the
+/// newest segment back to the start of the log. Files and bytes outside the chain are ignored. A
+/// segment with a successor was fully durable, so any flaw in it is damage.
 ///
-/// In the newest segment the log ends with the first record that is not whole. If any record head
-/// behind it proves that the log had been durable beyond that place, this is damage; else it is the
-/// torn remainder of a write that was never acknowledged.
+/// In the newest segment, the log ends at the first incomplete record. That is damage if a later
+/// record head proves that the log was durable beyond it. Otherwise it is the torn tail of a write
+/// that was never acknowledged.
 final class Recovery {
 
   private static final int WINDOW_BYTES = 1 << 20;

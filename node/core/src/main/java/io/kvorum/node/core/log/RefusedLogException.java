@@ -1,6 +1,6 @@
 package io.kvorum.node.core.log;
 
-/// The log is whole, but not for this member or not for this version of the program.
+/// The log is intact, but belongs to another member or has a newer format.
 public final class RefusedLogException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

@@ -2,12 +2,11 @@ package io.kvorum.node.core.log;
 
 import java.util.List;
 
-/// The folder that holds the log, and nothing else. What a disk may do to it is the contract: until
-/// `syncDirectory` returns, each creation, renaming and removal may or may not survive a power
-/// loss.
+/// The directory that holds the log and nothing else. Until `syncDirectory` returns, each creation,
+/// rename and removal may or may not survive a power loss.
 ///
-/// Every method throws `DiskFailedException` (or its `DiskFullException`) naming operation and
-/// path.
+/// Every method throws `DiskFailedException` (or its subclass `DiskFullException`) with the
+/// operation and the path.
 public interface SegmentFiles {
 
   /// How a person finds the folder; for messages.

@@ -4,10 +4,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/// Files that wait to become segments: made of zeroes step by step, ahead of need, or recycled.
-/// Their blocks are allocated and written, which is what makes a later write and sync cheap.
+/// Files that are ready to become segments: zero-filled in advance, or recycled. Their blocks are
+/// already allocated, which makes later writes and syncs cheap.
 ///
-/// One thread takes files, one (perhaps another) prepares and recycles them.
+/// One thread takes files; one (possibly another) prepares and recycles them.
 final class SparePool {
 
   private static final String SUFFIX = ".spare";

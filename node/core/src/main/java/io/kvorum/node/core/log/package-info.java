@@ -1,4 +1,4 @@
-/// The log on disk: its format and its recovery, over a port for files.
+/// The write-ahead log: its file format and crash recovery. Start at `Log`.
 @NullMarked
 package io.kvorum.node.core.log;
 

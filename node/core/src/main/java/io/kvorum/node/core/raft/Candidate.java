@@ -1,6 +1,6 @@
 package io.kvorum.node.core.raft;
 
-/// Asks for votes in a new term. Its own vote counts when it is on its own disk.
+/// Requests votes in a new term. Its own vote counts once it is on disk.
 final class Candidate implements Role {
   private final Raft raft;
   private final VoteTally ballot;

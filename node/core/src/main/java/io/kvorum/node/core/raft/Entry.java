@@ -4,8 +4,7 @@ import java.util.Arrays;
 
 /// One entry of the replicated log.
 ///
-/// The bytes are immutable by convention: whoever makes an entry gives them away, and from then on
-/// log, wire and state machine share them without a copy.
+/// The data must not be modified: log, transport and state machine share it without copying.
 @SuppressWarnings(
     "ArrayRecordComponent") // equality is by content, below; copies would cost the hot path
 public record Entry(long term, long index, EntryType type, byte[] data) {

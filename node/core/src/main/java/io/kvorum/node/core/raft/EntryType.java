@@ -1,6 +1,6 @@
 package io.kvorum.node.core.raft;
 
-/// What an entry is for. The codes stand on disk and on the wire.
+/// The kind of an entry. The codes are part of the disk and wire formats.
 public enum EntryType {
   /// No content: a new leader's first entry, by which it commits what it inherited.
   EMPTY(0),

@@ -1,4 +1,4 @@
 package io.kvorum.node.core.raft;
 
-/// A message and whom it is for.
+/// A message and its recipient.
 public record Envelope(MemberId to, Message message) {}

@@ -5,13 +5,14 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/// Takes the log from a leader, once it knows one.
+/// Replicates the leader's log.
 ///
-/// While it hears its leader it refuses to take part in elections that the leader did not ask for:
-/// a member that cannot hear the leader must not unseat one that a majority hears. A follower whose
-/// connection to the leader broke suspects that its process died. Suspicion ends with the leader's
-/// next word, which a living leader says within a heartbeat or two; if none comes, the follower
-/// asks the others early whether they would vote, and those who still hear the leader refuse.
+/// While it hears from its leader, it refuses to vote in elections that the leader did not request.
+/// Otherwise a partitioned member could depose a leader that a majority still hears.
+///
+/// When its connection to the leader breaks, it suspects that the leader has died. A live leader
+/// ends the suspicion with its next message, within a heartbeat or two. If none arrives, the
+/// follower starts a pre-vote early; members that still hear the leader refuse it.
 final class Follower implements Role {
   private static final int NOT_SUSPECTED = -1;
 

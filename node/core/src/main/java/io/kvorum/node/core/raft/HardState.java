@@ -1,6 +1,6 @@
 package io.kvorum.node.core.raft;
 
-/// What a member must remember of itself across restarts, besides its log.
+/// The state that a member must persist besides its log.
 ///
 /// @param term the highest term seen; never falls
 /// @param vote whom this member voted for in that term, or [MemberId#NONE]

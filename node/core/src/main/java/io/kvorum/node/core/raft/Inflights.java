@@ -3,9 +3,9 @@ package io.kvorum.node.core.raft;
 import io.kvorum.node.core.invariant.Invariant;
 import java.util.ArrayDeque;
 
-/// The append messages on their way to one follower: what limits how many more may follow.
+/// The append messages in flight to one follower, for flow control.
 ///
-/// Invariant: last indices ascend.
+/// Invariant: their last indices ascend.
 final class Inflights {
   private record Sent(long last, long bytes) {}
 

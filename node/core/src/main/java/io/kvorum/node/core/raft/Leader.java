@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 
-/// Alone adds to the log in its term, brings it to the others, and decides what is committed.
+/// Appends to the log in its term, replicates it, and advances the commit index.
 final class Leader implements Role {
   /// Appends to one follower per [#collect]: more wait for the next Ready, so that reading old
   /// entries for a follower far behind does not delay everybody else.

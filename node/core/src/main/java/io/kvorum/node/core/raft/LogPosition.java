@@ -1,8 +1,8 @@
 package io.kvorum.node.core.raft;
 
-/// A place in the log together with the term of the entry that stands there.
+/// A log index with the term of the entry there.
 ///
-/// Ordered by how up to date a log is that ends there: a higher term wins, then a higher index.
+/// Ordered by Raft's "up-to-date" rule: by term, then by index.
 public record LogPosition(long term, long index) implements Comparable<LogPosition> {
   /// Before the first entry.
   public static final LogPosition ZERO = new LogPosition(0, 0);

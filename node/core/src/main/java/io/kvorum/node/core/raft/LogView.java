@@ -2,11 +2,11 @@ package io.kvorum.node.core.raft;
 
 import java.util.List;
 
-/// The log store as consensus reads it: entries it no longer holds in memory.
+/// Raft's read access to the stored log, for entries that it no longer holds in memory.
 ///
-/// Only entries that were reported synced are asked for, so what is under way in the log stage need
-/// not be visible. At construction of a [Raft] everything the view holds must be durable. The log
-/// may be compacted meanwhile, by another thread too: then the answers say so.
+/// Raft reads only entries that were reported as synced. When a [Raft] is constructed, everything
+/// in the view must be durable. Another thread may compact the log at any time; the results then
+/// say so.
 public interface LogView {
   /// What [#term] answers for an index whose term is not known.
   long UNKNOWN_TERM = -1;

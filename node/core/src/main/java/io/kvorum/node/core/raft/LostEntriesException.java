@@ -1,10 +1,9 @@
 package io.kvorum.node.core.raft;
 
-/// A leader counts on entries that this member has acknowledged, and its log has them no more.
-/// Where the log was damaged in its last record, nothing else can tell: by itself that looks like a
-/// write that a power loss tore off before anybody relied on it.
+/// This member's log lacks entries that it has acknowledged to the leader. Recovery cannot detect
+/// that when the last record is damaged, because it looks like a torn write.
 ///
-/// The member must not go on: its vote could elect a leader that lacks what is acknowledged.
+/// The member must stop: its vote could elect a leader that lacks acknowledged entries.
 public final class LostEntriesException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

@@ -6,9 +6,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
-/// Who takes part: voters, whose majority decides, and learners, who only receive.
+/// The voters, whose majority decides, and the learners, which only receive the log.
 ///
-/// Invariant: both lists ascend, and no member stands twice.
+/// Invariant: both lists are sorted, and no member appears twice.
 public record Membership(List<MemberId> voters, List<MemberId> learners) {
   /// Of a member that joins and knows nobody yet.
   public static final Membership EMPTY = new Membership(List.of(), List.of());

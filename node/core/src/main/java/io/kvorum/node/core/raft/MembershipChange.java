@@ -3,10 +3,10 @@ package io.kvorum.node.core.raft;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/// One step from a membership to the next, as it stands in a [EntryType#MEMBERSHIP] entry.
+/// A single change of the membership: the content of an [EntryType#MEMBERSHIP] entry.
 ///
-/// The context travels with it untouched: the member's name and addresses, the id of the request.
-/// Consensus reads only the kind and the member.
+/// Raft reads only the kind and the member. The context (name, addresses, request id) is opaque to
+/// it.
 public sealed interface MembershipChange {
   MemberId member();
 

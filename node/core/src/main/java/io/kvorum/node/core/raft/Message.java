@@ -2,10 +2,10 @@ package io.kvorum.node.core.raft;
 
 import java.util.List;
 
-/// What members say to each other. Sender and receiver stand on the envelope.
+/// A Raft message. The envelope names the recipient.
 ///
-/// Every message carries its sender's term; a pre-vote carries the term its sender would campaign
-/// in. Messages may be lost, doubled, reordered and late: nothing here relies on the channel.
+/// Every message carries its sender's term; a pre-vote carries the term in which the sender would
+/// campaign. Messages may be lost, duplicated, reordered or delayed.
 public sealed interface Message {
   long term();
 

@@ -3,7 +3,7 @@ package io.kvorum.node.core.raft;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What has been decided since the last [Ready] and goes out with the next.
+/// The output collected since the last [Ready], to be returned with the next.
 final class Outbox {
   private List<Envelope> now = new ArrayList<>();
   private List<Envelope> afterSync = new ArrayList<>();

@@ -2,10 +2,10 @@ package io.kvorum.node.core.raft;
 
 import io.kvorum.node.core.invariant.Invariant;
 
-/// One other member, as a leader sees it.
+/// The leader's record of another member.
 ///
-/// Invariant: match < progress.next, and neither falls below a match once known: a follower's disk
-/// forgets nothing.
+/// Invariant: match < progress.next, and neither drops below a known match, because a follower's
+/// log is durable.
 final class Peer {
   final MemberId id;
   private final RaftConfig config;

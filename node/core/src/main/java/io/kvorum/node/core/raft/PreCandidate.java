@@ -1,6 +1,6 @@
 package io.kvorum.node.core.raft;
 
-/// Asks whether an election could be won before it disturbs anybody with a new term.
+/// Runs a pre-vote: checks that it could win an election before it increases the term.
 final class PreCandidate implements Role {
   private final Raft raft;
   private final VoteTally ballot;

@@ -1,6 +1,6 @@
 package io.kvorum.node.core.raft;
 
-/// How a leader feeds one follower.
+/// The leader's replication state for one follower.
 sealed interface Progress {
   /// The index of the first entry not yet sent.
   long next();

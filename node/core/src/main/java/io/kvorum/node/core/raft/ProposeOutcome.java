@@ -1,7 +1,7 @@
 package io.kvorum.node.core.raft;
 
-/// What became of a proposal when it was made. Accepted is not committed: that shows in
-/// [Ready#committed], or never does.
+/// The immediate result of a proposal. An accepted proposal may still be lost; it is committed only
+/// when it appears in [Ready#committed].
 public sealed interface ProposeOutcome {
   /// Appended to the leader's log.
   ///

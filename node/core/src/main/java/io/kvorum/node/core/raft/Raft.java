@@ -6,13 +6,13 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// One member's part in the agreement on a log: a function of its inputs.
+/// One member's Raft state machine. It is deterministic and does no I/O.
 ///
-/// Not thread-safe; one thread feeds it and takes [#ready] after each batch of inputs.
+/// Not thread-safe. One thread passes in the inputs and takes a [#ready] after each batch of them.
 ///
-/// A cluster is founded by starting all its members with the same membership and a log that begins
-/// after position 1/1, as if a snapshot had been taken there; a later member starts from
-/// [Restored#NOTHING] and so is sent a snapshot first, which tells it the members.
+/// To bootstrap a cluster, start all members with the same membership and a log that begins after
+/// position 1/1, as if a snapshot had been taken there. A member that joins later starts from
+/// [Restored#NOTHING], so it first receives a snapshot, which includes the membership.
 public final class Raft {
   final RaftConfig config;
   final RaftLog log;

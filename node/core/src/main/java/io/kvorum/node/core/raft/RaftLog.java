@@ -5,19 +5,18 @@ import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The log as consensus sees it: the newest entries in memory, older ones through the [LogView],
-/// and how far each stage has come.
+/// Raft's view of the log: the newest entries in memory, older ones through the [LogView], and the
+/// progress of each stage.
 ///
-/// Storage is asynchronous: an entry is first only here, then *issued* to the log stage in a
-/// [Ready], then *synced*. A conflicting leader may overwrite entries at any of these points, even
-/// ones on their way to the disk. So each write under way remembers how far it covers the log *as
-/// it now is*: overwriting from an index lowers that mark of every write under way. When the sync
-/// of an overwritten write is reported at last, it vouches for nothing beyond the mark, and an
-/// entry is never taken for durable because an older one at its index was, not even if both are of
-/// the same term.
+/// Storage is asynchronous. An entry is first only in memory, then *issued* to the log stage in a
+/// [Ready], then *synced*. A new leader may overwrite entries at any of these points. So each
+/// pending write records how much of the *current* log it covers, and overwriting from an index
+/// lowers that mark for every pending write. A sync confirms nothing beyond the mark. An entry thus
+/// never counts as durable because an older entry at its index was synced, even one of the same
+/// term.
 ///
-/// Invariant: applied ≤ handedOut ≤ committed ≤ last; handedOut ≤ synced unless a snapshot is on
-/// its way to the disk; synced ≤ issued ≤ last; memory begins at or below synced + 1.
+/// Invariant: applied ≤ handedOut ≤ committed ≤ last; handedOut ≤ synced unless a snapshot is being
+/// written; synced ≤ issued ≤ last; memory begins at or below synced + 1.
 final class RaftLog {
   /// One Ready in the log stage.
   private static final class Write {

@@ -1,6 +1,6 @@
 package io.kvorum.node.core.raft;
 
-/// What became of a read index request when it was made.
+/// The immediate result of a ReadIndex request.
 public sealed interface ReadIndexOutcome {
   /// The context appears exactly once in [Ready#readStates] or [Ready#readsDropped], within two
   /// election timeouts.

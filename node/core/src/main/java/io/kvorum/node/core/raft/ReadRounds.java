@@ -4,15 +4,14 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A leader's read index requests, and the rounds that confirm them.
+/// A leader's pending ReadIndex requests and the rounds that confirm them.
 ///
-/// A request may be answered with the commit index once a majority has shown, after the request
-/// came, that it still follows this leader. All requests that wait share a round, and while one
-/// round is under way the next gathers; a heartbeat begins a new round in any case, so that a lost
-/// message delays no more than that.
+/// A request is answered with the commit index once a majority has confirmed the leader after the
+/// request arrived. All waiting requests share a round, and new ones queue for the next. Every
+/// heartbeat starts a round, so a lost message delays a read by at most one heartbeat.
 ///
-/// A leader answers nothing before it has committed an entry of its own term: until then its commit
-/// index may lie below what an earlier leader acknowledged.
+/// A leader answers no request before it has committed an entry of its own term. Until then its
+/// commit index may be below what an earlier leader acknowledged.
 final class ReadRounds {
   private record Read(MemberId asker, long contextId, long bornTick) {}
 

@@ -1,11 +1,11 @@
 package io.kvorum.node.core.raft;
 
-/// What a member knows of itself when it starts.
+/// A member's durable state at startup.
 ///
-/// The log must hold the applied position or begin right after it. A driver that finds the log ends
-/// below it, or has another term there (a crash came between installing a snapshot's content and
-/// restarting the log), restarts the log behind it first. The hard state may then be of an earlier
-/// term than the log's end: nothing was promised in the later one.
+/// The log must contain the applied position or begin right after it. If it ends below that
+/// position or has another term there, the member crashed while installing a snapshot, and the
+/// driver must first restart the log after that position. The hard state's term may then be older
+/// than the log's last term, because the member promised nothing in the newer one.
 ///
 /// @param applied the position the state machine has durably applied
 /// @param membership as of that position

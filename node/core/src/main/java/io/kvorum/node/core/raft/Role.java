@@ -1,11 +1,12 @@
 package io.kvorum.node.core.raft;
 
-/// What a member is in its term, with what is valid only as long as it is that.
+/// A member's role in its term, with the state that is valid only in that role.
 ///
-/// A follower that misses its leader becomes a pre-candidate; with a majority's consent a
-/// candidate, in a new term; with a majority's votes the leader. Whoever sees a higher term, or the
-/// leader of its own, becomes a follower; so does a leader that hears no majority, has been
-/// removed, or whose disk is stuck.
+/// - A follower that misses its leader becomes a pre-candidate.
+/// - A pre-candidate that wins the pre-vote becomes a candidate in a new term.
+/// - A candidate that wins the election becomes the leader.
+/// - Any member becomes a follower when it sees a higher term, or the leader of its own term.
+/// - A leader steps down when it loses its quorum, is removed, or its disk stalls.
 sealed interface Role permits Follower, PreCandidate, Candidate, Leader {
   void tick();
 

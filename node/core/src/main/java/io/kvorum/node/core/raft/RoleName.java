@@ -1,6 +1,6 @@
 package io.kvorum.node.core.raft;
 
-/// What a member is at the moment, for those who only want to know.
+/// The name of a member's current role, for status reports.
 public enum RoleName {
   /// Receives the log, and votes.
   FOLLOWER,

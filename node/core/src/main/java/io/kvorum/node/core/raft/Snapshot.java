@@ -1,5 +1,5 @@
 package io.kvorum.node.core.raft;
 
-/// What consensus knows of a snapshot of the state machine: where in the log it was taken, and who
-/// the members were. The content travels outside.
+/// The metadata of a snapshot: its log position and the membership there. The content is
+/// transferred outside Raft.
 public record Snapshot(LogPosition position, Membership membership) {}

@@ -1,7 +1,7 @@
 package io.kvorum.node.core.raft;
 
-/// What became of a request to hand over leadership when it was made. Whether it succeeds shows in
-/// [Ready#leadership]; it is given up after an election timeout ([Status#transferTarget]).
+/// The immediate result of a leadership transfer request. Success shows in [Ready#leadership]. The
+/// transfer is abandoned after an election timeout ([Status#transferTarget]).
 public sealed interface TransferOutcome {
   /// Under way.
   record Started() implements TransferOutcome {}

@@ -2,8 +2,8 @@ package io.kvorum.node.core.raft;
 
 import java.util.ArrayDeque;
 
-/// A leader's own proposals that are not yet both committed and on its disk, in bytes: they must
-/// stay in memory, so their sum is bounded.
+/// The size of a leader's proposals that are not yet both committed and on its disk. They must stay
+/// in memory, so their total is bounded.
 final class UnsettledProposals {
   private record Batch(long last, long bytes) {}
 

@@ -3,7 +3,7 @@ package io.kvorum.node.core.raft;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The votes one candidate has got. Only voters count, each once.
+/// The votes that a candidate has received. Each voter counts once; learners do not count.
 final class VoteTally {
   /// How an election stands.
   enum Result {

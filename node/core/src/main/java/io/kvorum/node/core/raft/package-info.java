@@ -1,4 +1,4 @@
-/// Consensus as a function of its inputs.
+/// The Raft consensus algorithm, without I/O, clocks or threads. Start at `Raft` and `Ready`.
 @NullMarked
 package io.kvorum.node.core.raft;
 

@@ -2,7 +2,7 @@ package io.kvorum.node.core.replica;
 
 import io.kvorum.node.core.kv.model.Outcome;
 
-/// What a request came to.
+/// The result of a [Request].
 public sealed interface Answer {
   /// The command was applied on this member.
   record Applied(Outcome outcome) implements Answer {}

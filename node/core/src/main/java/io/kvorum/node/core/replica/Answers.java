@@ -1,6 +1,6 @@
 package io.kvorum.node.core.replica;
 
-/// The way back to callers.
+/// Delivers answers to callers.
 public interface Answers {
   void answer(Caller caller, Answer answer);
 }

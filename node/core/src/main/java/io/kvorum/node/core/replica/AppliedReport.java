@@ -3,7 +3,8 @@ package io.kvorum.node.core.replica;
 import io.kvorum.node.core.raft.MembershipChange;
 import java.util.List;
 
-/// What the apply stage tells agreement about entries whose effect agreement must know.
+/// The apply stage's report to the [Replica] about entries that changed the membership or the
+/// feature level.
 ///
 /// @param index everything up to here is applied
 /// @param changes the membership changes among it that took effect, in order

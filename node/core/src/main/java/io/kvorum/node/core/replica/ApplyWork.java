@@ -5,7 +5,7 @@ import io.kvorum.node.core.raft.Snapshot;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What the apply stage does, in order.
+/// A task for the apply stage. Tasks run in order.
 public sealed interface ApplyWork {
   /// Applies committed entries and answers who waits for them.
   ///

@@ -1,4 +1,4 @@
 package io.kvorum.node.core.replica;
 
-/// Who waits for an answer; the replica only carries it.
+/// An opaque handle for the party that waits for an answer.
 public interface Caller {}

@@ -18,8 +18,8 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Who the members are: replicated through the log and kept as named records of the state machine,
-/// written in the same batch as the applied index.
+/// The members of the cluster. They are replicated through the log and stored as named records, in
+/// the same batch as the applied index.
 ///
 /// Invariant: no id is both a member and removed.
 ///

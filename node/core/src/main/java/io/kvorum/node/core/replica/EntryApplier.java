@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The apply stage of a member: gives committed entries their effect, the membership included, with
-/// one atomic write per batch.
+/// The logic of the apply stage: applies committed entries, including membership changes, with one
+/// atomic write per batch.
 public final class EntryApplier {
   private KvStateMachine kv;
   private Cluster cluster;

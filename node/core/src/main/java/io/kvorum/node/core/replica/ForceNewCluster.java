@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 
-/// The entries by which a member goes on alone when its cluster has lost the majority for good: it
-/// votes, and all others leave. They stand behind everything its log holds, and need no quorum.
+/// The entries for `--force-new-cluster`: they make this member a voter and remove all others. They
+/// are appended to its log and need no quorum.
 public final class ForceNewCluster {
 
   /// No request of a client.

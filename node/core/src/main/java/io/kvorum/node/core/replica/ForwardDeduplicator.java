@@ -4,8 +4,7 @@ import io.kvorum.node.core.raft.MemberId;
 import java.util.LinkedHashMap;
 import java.util.TreeMap;
 
-/// Lets each forwarded message of a peer through once: the second copy of a doubled one would apply
-/// its commands twice.
+/// Drops duplicates of forwarded messages, whose commands would otherwise be applied twice.
 final class ForwardDeduplicator {
   /// Lives of a peer that are remembered: messages of an earlier one are long gone.
   private static final int MAX_SESSIONS = 8;

@@ -6,7 +6,7 @@ import io.kvorum.node.core.raft.Snapshot;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What the log stage does, in order.
+/// A task for the log stage. Tasks run in order.
 public sealed interface LogWork {
   /// Makes a Ready durable, then tells [Replica#synced] its number.
   ///

@@ -3,7 +3,7 @@ package io.kvorum.node.core.replica;
 import io.kvorum.node.core.raft.MemberId;
 import java.util.List;
 
-/// What an operator may ask of the membership.
+/// A request to change the membership.
 public sealed interface MembershipRequest {
   MemberId member();
 

@@ -4,7 +4,7 @@ import io.kvorum.node.core.raft.MemberId;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Since when this member is connected to each other one, and to what.
+/// The peers that this member is connected to, and since when.
 final class PeerContacts {
   private final TreeMap<MemberId, Long> since = new TreeMap<>();
   private final TreeSet<MemberId> termKeepers = new TreeSet<>();

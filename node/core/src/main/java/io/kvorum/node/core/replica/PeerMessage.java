@@ -3,7 +3,7 @@ package io.kvorum.node.core.replica;
 import io.kvorum.node.core.raft.Message;
 import java.util.List;
 
-/// What members say to each other on their streams.
+/// A message between members.
 public sealed interface PeerMessage {
   /// A message of consensus.
   record Consensus(Message message) implements PeerMessage {}

@@ -2,8 +2,8 @@ package io.kvorum.node.core.replica;
 
 import io.kvorum.node.core.raft.MemberId;
 
-/// The way to other members. Messages may be lost; what is lost because the receiver can't be
-/// reached is told by [Replica#peerUnreachable].
+/// Sends messages to other members. Messages may be lost; [Replica#peerUnreachable] reports losses
+/// due to an unreachable member.
 public interface PeerSender {
   void send(MemberId to, PeerMessage message);
 

@@ -7,11 +7,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// The readers that wait for a fresh state, on their way through three places: waiting for a round,
-/// in a round whose index is asked for, and confirmed but ahead of what is committed here.
+/// Pending linearizable reads. A read first waits for a ReadIndex round, then for the round's
+/// result, then for its index to be committed on this member.
 ///
-/// All readers that arrived in one tick share a deadline, and all that wait when a round starts
-/// share the round.
+/// Reads that arrive in one tick share a deadline. Reads that are waiting when a round starts share
+/// the round.
 final class PendingReads {
   /// More rounds cost messages, fewer make a reader wait for the round before its own.
   private static final int MAX_IN_FLIGHT = 2;

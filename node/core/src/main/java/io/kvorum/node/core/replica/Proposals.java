@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The proposals that are not applied yet: those of this member's callers, in the order of their
-/// arrival, and of all that reached this member those that were not proposed yet.
+/// Pending proposals: those of local callers until they are committed, in arrival order, and all
+/// that are still queued to be proposed or forwarded.
 final class Proposals {
   private final LinkedHashMap<Long, Waiting> own = new LinkedHashMap<>();
   private final ArrayDeque<Waiting> commands = new ArrayDeque<>();

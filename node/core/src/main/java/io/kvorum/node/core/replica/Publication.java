@@ -2,9 +2,9 @@ package io.kvorum.node.core.replica;
 
 import io.kvorum.node.core.raft.MemberId;
 
-/// Sees to it that the cluster knows this member's name, client URLs and versions, and this member
-/// the cluster's version: it is ready for clients only then. A restarted member whose record is
-/// right already waits for one fresh read instead, which shows that it can reach a quorum.
+/// Publishes this member's name, client URLs and versions to the cluster. The member is ready for
+/// clients once that is done and it knows the cluster version. A restarted member whose record is
+/// current does a linearizable read instead, which proves that it can reach a quorum.
 final class Publication {
   private final MemberId self;
   private final MemberRecord.Attributes attributes;

@@ -4,12 +4,12 @@ import io.kvorum.node.core.raft.MemberId;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/// The strict reconfiguration check: which membership requests a member refuses to propose because
-/// the cluster could lose its quorum by them.
+/// The strict reconfiguration check: refuses membership changes that could cost the cluster its
+/// quorum.
 ///
-/// Two views count. *Started* is what the log knows: the member has published itself at least once.
-/// *In contact* is what this member sees: a connection that has held for a while. A request must
-/// leave a quorum by both.
+/// A change must leave a quorum of *started* members, which have published themselves at least
+/// once, and a quorum of members *in contact*, whose connection to this member has been stable for
+/// a while.
 final class ReconfigurationRules {
   private final Cluster cluster;
   private final MemberId self;

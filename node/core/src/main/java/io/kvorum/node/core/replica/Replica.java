@@ -28,20 +28,21 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The agreement stage of a member: joins consensus with the requests of callers, the log stage,
-/// the apply stage and the other members.
+/// Connects Raft with callers, the log stage, the apply stage and the other members.
 ///
-/// One thread drives it: it gives all inputs that wait, in any order, then calls [#advance] once.
-/// Inputs only note what happened or hand it to consensus; `advance` proposes what waits as one
-/// batch, starts a read round, and carries out the Readies that consensus produces. All effects go
-/// through the ports [Stages], [PeerSender], [Answers] and [ReplicaEvents].
+/// One thread drives it: it passes in all waiting inputs, in any order, then calls [#advance] once.
+/// `advance` proposes the waiting commands as one batch, starts a read round, and processes Raft's
+/// Readies. All effects go through [Stages], [PeerSender], [Answers] and [ReplicaEvents].
 ///
-/// A caller's command takes this way: [#accept] queues it, `advance` appends it to the leader's log
-/// or forwards it to the leader, and when its entry is committed here the apply stage gets it
-/// together with the caller, and answers. What was never sent waits for a leader, and so does what
-/// a leader took with it: as soon as an entry of a later term is committed it is known to be lost,
-/// and is proposed again. Only what neither happened to by the deadline has an unknown fate; the
-/// caller is told so.
+/// A command takes this path:
+///
+/// 1. [#accept] queues it in [Proposals].
+/// 2. [ProposalRouter] appends it to the log or forwards it to the leader. Without a leader it
+///    waits.
+/// 3. When its entry is committed, the apply stage receives the entry and the caller, and answers.
+///
+/// If an entry of a later term is committed first, the command is known to be lost and is proposed
+/// again. If neither happens before the deadline, the caller is told that the outcome is unknown.
 public final class Replica {
   /// One advance carries out at most so many Readies, so that new inputs are not kept waiting.
   private static final int MAX_READIES = 16;

@@ -2,7 +2,7 @@ package io.kvorum.node.core.replica;
 
 import io.kvorum.node.core.raft.Leadership;
 
-/// What a replica tells whoever runs it.
+/// Notifications from a replica to the code that drives it.
 public interface ReplicaEvents {
   void leadershipChanged(Leadership leadership);
 

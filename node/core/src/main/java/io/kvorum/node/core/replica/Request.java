@@ -2,7 +2,7 @@ package io.kvorum.node.core.replica;
 
 import io.kvorum.node.core.raft.MemberId;
 
-/// What a caller asks of the replica. Each request is answered exactly once, through [Answers].
+/// A request to the replica. Each is answered exactly once, through [Answers].
 public sealed interface Request {
   Caller caller();
 

@@ -2,11 +2,10 @@ package io.kvorum.node.core.replica;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Hands out ids that no other request has: consecutive numbers from a random start.
+/// Generates unique request ids: consecutive numbers from a random start.
 ///
-/// Two lives, of one member or of two, that make 2^40 requests each overlap once in 2^23 such
-/// pairs, and then only matter to each other where both wait for the same number at the same
-/// moment.
+/// Two processes that each make 2^40 requests overlap with a probability of 2^-23. Even then, it
+/// matters only if both wait for the same id at the same time.
 public final class RequestIds {
   private final AtomicLong next;
 

@@ -1,6 +1,7 @@
 package io.kvorum.node.core.replica;
 
-/// The stages behind agreement. Both take their work in order and at once, and do it later.
+/// The log stage and the apply stage. Both accept tasks without blocking and run them later, in
+/// order.
 public interface Stages {
   void log(LogWork work);
 

@@ -5,7 +5,8 @@ import io.kvorum.node.core.kv.apply.KvStateMachine;
 import java.util.Comparator;
 import java.util.Optional;
 
-/// What a leader proposes by itself so that the cluster agrees on what all its members can do.
+/// The commands that a leader proposes to bring the cluster version and feature level to what all
+/// members support.
 final class VersionUpgrades {
   private VersionUpgrades() {}
 

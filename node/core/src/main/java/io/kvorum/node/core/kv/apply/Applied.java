@@ -7,10 +7,10 @@ import io.kvorum.node.core.kv.read.ReadView;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What applying a batch brought: one outcome for each entry, in order; the events of all of them
-/// in the order of their revisions, or null if there are too many to hold (the view's history has
-/// them); and the view of the state behind the batch.
+/// The result of applying a batch: one outcome for each entry, the events in revision order, and a
+/// view of the new state. The events are null if there were too many to hold; the view's history
+/// has them.
 ///
-/// The receiver owns the view: it publishes it to readers and closes it once the next one has taken
-/// its place.
+/// The receiver owns the view. It publishes the view to readers, and closes it when the next one
+/// replaces it.
 public record Applied(List<Outcome> outcomes, @Nullable List<Event> events, ReadView view) {}

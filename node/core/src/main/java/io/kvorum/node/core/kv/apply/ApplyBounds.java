@@ -2,15 +2,13 @@ package io.kvorum.node.core.kv.apply;
 
 import io.kvorum.node.core.invariant.Invariant;
 
-/// How much memory applying may take beside the commands themselves, however much a command
-/// changes: one deletion may well be wider than the heap. The bounds decide when something is
-/// written, told or answered, never what the state becomes.
+/// Memory limits for applying a batch. A single delete may change more than fits in the heap. The
+/// limits decide when changes are written and what is reported, never what the state becomes.
 ///
-/// @param writeBytes a write to the store is about so big, and so is what is known of the keys it
-///   changes; a command that changes more is written in parts
-/// @param eventBytes the events of a batch; more are left to those who read history
-/// @param answerBytes the answers of a batch, what stands in the commands aside; an answer beyond
-///   is left out
+/// @param writeBytes the approximate size of one write to the store; a command that changes more is
+///   written in parts
+/// @param eventBytes the limit for a batch's events; beyond it, watchers read them from history
+/// @param answerBytes the limit for a batch's responses; a response beyond it is omitted
 public record ApplyBounds(int writeBytes, long eventBytes, long answerBytes) {
 
   public ApplyBounds {

@@ -30,8 +30,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Applies the entries of one batch to a workspace, one after the other. What a command does is
-/// decided by the log alone: never by the time, the member, or how entries are cut into batches.
+/// Applies the entries of one batch to a [Workspace], in order. A command's effect depends only on
+/// the log: never on the time, the member or the batch boundaries.
 final class CommandApplier {
 
   private final Workspace workspace;

@@ -11,17 +11,16 @@ import io.kvorum.node.core.kv.store.StoredVersion;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.Arrays;
 
-/// The physical removal of what the compact revision has made invisible, in steps of bounded work
-/// beside `apply`. It has one user at a time; its progress is in the store and survives a restart.
+/// Deletes the versions that the compact revision has made invisible, in bounded steps alongside
+/// `apply`. Not thread-safe. Its progress is stored and survives a restart.
 ///
-/// A pass looks at the changes between the last compact revision and the new one: a version becomes
-/// obsolete by the change that replaced it, so a pass costs as much as was written since the last
-/// one, however many keys there are. Each change removes the version that it replaced. A deletion
-/// also removes itself, unless it lies exactly at the compact revision: a watch that starts there
-/// still wants it, so the next pass takes it.
+/// A pass visits the changes between the previous compact revision and the new one, so its cost
+/// depends on the number of writes, not of keys. Each change removes the version that it replaced.
+/// A deletion also removes itself, unless it is exactly at the compact revision: a watch that
+/// starts there still needs it, so the next pass removes it.
 ///
-/// Older versions of a key go in the same batch as newer ones or before them, so that at no moment
-/// an older one shows through.
+/// Older versions of a key are never removed later than newer ones, so an older version never
+/// becomes visible again.
 public final class Compaction {
 
   private final KvStore store;

@@ -1,7 +1,7 @@
 package io.kvorum.node.core.kv.apply;
 
-/// The cluster has agreed on a feature level that this program does not know: it is too old to take
-/// part, and stops before it applies anything it does not understand.
+/// The cluster's feature level is newer than this program supports. The member stops before it
+/// applies an entry that it does not understand.
 public final class FeatureLevelException extends RuntimeException {
 
   private FeatureLevelException(int level) {

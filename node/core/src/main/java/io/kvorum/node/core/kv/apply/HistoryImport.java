@@ -16,10 +16,10 @@ import io.kvorum.node.core.invariant.Invariant;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Fills an empty store with what another one retained: changes in the order of their revisions, as
-/// `HistoryWalk` gives them. The store's own rows come out as if the changes had been applied.
+/// Fills an empty store with the history of another one, in revision order. The resulting rows are
+/// the same as if the changes had been applied.
 ///
-/// Nothing of it is one step: whoever is interrupted throws the store away.
+/// An import is not atomic. If it is interrupted, the store must be discarded.
 public final class HistoryImport {
 
   private static final int MAX_ROWS = 1_000;

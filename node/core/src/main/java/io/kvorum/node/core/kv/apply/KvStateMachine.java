@@ -14,17 +14,15 @@ import io.kvorum.node.core.kv.store.PartialEntry;
 
 import java.util.List;
 
-/// The state machine: applies committed entries to a store, in the order of the log. It has one
-/// user, the apply stage; readers use the views that it hands out.
+/// The state machine: applies committed entries to a store, in log order. Only the apply stage
+/// calls it; readers use the views that it returns.
 ///
-/// The same log gives the same content on every member, however it is cut into batches and however
-/// often a member was killed in between: entries at or below the applied index are skipped, and the
-/// applied index is written in the same batch as what the entries changed. An entry that changes
-/// too much for one batch is written in parts, see `PartialEntry`; no view shows one without the
-/// others.
+/// The same log produces the same state on every member, regardless of batch boundaries and
+/// crashes. Entries at or below the applied index are skipped, and the applied index is written in
+/// the same batch as the entries' changes. An entry that changes too much for one batch is written
+/// in parts (see `PartialEntry`), but no view shows only some of them.
 ///
-/// A command that cannot be done has an `Outcome.Failure` and no effect, and so have bytes that are
-/// no command.
+/// A command that fails or cannot be decoded has no effect and yields an `Outcome.Failure`.
 public final class KvStateMachine {
 
   /// The highest feature level that this program knows.

@@ -24,13 +24,12 @@ import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One command that writes keys, in the revision that it makes if it changes anything: a put, a
-/// deletion, a transaction of them, the end of a lease.
+/// Runs one command that writes keys: a put, a delete, a transaction or a lease revocation. All its
+/// changes share one revision.
 ///
-/// When it changes more than one write to the store may hold, it goes on in the next one, see
-/// `PartialEntry`.
+/// A command that is too large for one write to the store is written in parts, see `PartialEntry`.
 ///
-/// Invariant: `sub` is the number of changes made so far; the revision is taken once it is not 0.
+/// Invariant: `sub` is the number of changes so far. The revision is used once `sub` is not 0.
 final class TxnWrite {
 
   private final Workspace workspace;

@@ -34,14 +34,13 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The state in the middle of a batch: the store, and over it what the batch has changed so far.
+/// The state during a batch: the batch's changes on top of the store.
 ///
-/// As a keyspace it shows the newest state, so each command sees those before it. LIVE rows are
-/// held back and written once at the end, however often a key was changed; rows that nobody reads
-/// within a batch (VERSIONS, HISTORY, LEASE_KEYS) go straight into the store's batch. A command
-/// that does need to read those asks for `commit` first.
+/// Each command sees the commands before it. LIVE rows are buffered and written once, however often
+/// a key changes. Rows that a batch does not read (VERSIONS, HISTORY, LEASE_KEYS) go straight into
+/// the store's batch; a command that needs them calls `commit` first.
 ///
-/// What it holds stays within its bounds as long as its user commits once it `isFull`.
+/// Memory stays bounded if the caller commits whenever `isFull` returns true.
 final class Workspace implements Keyspace {
 
   /// What the batch knows of a key.

@@ -17,11 +17,10 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// What one identity may do under the accounts of one state. Every question is answered by the
-/// reason against it, or null.
+/// Checks one identity's permissions. Each method returns the reason for a refusal, or null.
 ///
-/// Rights on keys need an identity that is as new as the accounts; the rights of root do not, so
-/// that root can make several changes with one token.
+/// Key permissions require an identity at the current auth revision. Root's permissions do not, so
+/// root can make several changes with one token.
 public final class Access {
 
   private final boolean unlimited;

@@ -9,7 +9,7 @@ import io.kvorum.node.core.kv.store.KvStore;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What a command does to the accounts. Who may give it has been decided before, see `Access`.
+/// Applies a command to the users and roles. [Access] has already authorized it.
 public final class AccountChanges {
 
   private final Accounts accounts;

@@ -18,10 +18,10 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// The users and roles behind some entry, and whether they are in force. Immutable, so that readers
-/// on any thread share it with the state machine; a change copies it.
+/// The users and roles at some log index, and whether auth is enabled. Immutable, so any thread may
+/// read it; a change makes a copy.
 ///
-/// Invariant: the auth revision rises with every change of a user, a role or a permission, and when
+/// Invariant: the auth revision increases with every change of a user, role or permission, and when
 /// auth is disabled.
 public final class Accounts {
 

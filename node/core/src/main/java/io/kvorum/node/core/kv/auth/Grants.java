@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/// What the roles of one user allow together: a set of keys to read, and one to write.
+/// The combined permissions of a user's roles: the keys it may read and the keys it may write.
 final class Grants {
 
   static final Grants NONE = new Grants(List.of());

@@ -2,13 +2,13 @@ package io.kvorum.node.core.kv.auth;
 
 import java.util.List;
 
-/// An account.
+/// A user account.
 ///
-/// @param passwordHash as bcrypt writes it; empty when the user has none
-/// @param passwordless whether the user can only be known by a certificate
+/// @param passwordHash a bcrypt hash; empty if the user has no password
+/// @param passwordless whether the user can authenticate only with a certificate
 /// @param roles sorted
-/// @param changedAt the auth revision at which it was added or given its password: tokens from
-///   before are void. Roles may change under a token, which then allows what they allow
+/// @param changedAt the auth revision at which the user was added or the password was set. Older
+///   tokens are invalid. Changing roles does not invalidate tokens
 public record User(
     String name, String passwordHash, boolean passwordless, List<String> roles, long changedAt) {
 

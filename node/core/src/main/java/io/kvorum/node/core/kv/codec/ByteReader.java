@@ -13,8 +13,8 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/// Reads what a `ByteWriter` wrote. Rows that do not make sense passed a checksum, so they are our
-/// bug: an `Invariant`. Only the bytes of a command may come from anybody, see `CommandCodec`.
+/// Reads what a [ByteWriter] wrote. A malformed row has passed a checksum, so it is a bug and
+/// violates an invariant. Only commands are untrusted input, see [CommandCodec].
 public final class ByteReader {
 
   private static final VarHandle LONG =

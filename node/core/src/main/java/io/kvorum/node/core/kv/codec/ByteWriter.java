@@ -11,8 +11,8 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/// Appends numbers and byte strings to a growing array. Fixed-width numbers are big-endian, so that
-/// they sort as they count; a varint holds seven bits a byte, the lowest first.
+/// Appends numbers and byte strings to a growing array. Fixed-width numbers are big-endian, so they
+/// sort numerically. A varint holds seven bits per byte, lowest first.
 public final class ByteWriter {
 
   private static final VarHandle LONG =

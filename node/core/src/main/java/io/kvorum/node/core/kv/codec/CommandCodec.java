@@ -20,19 +20,18 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The bytes of commands in log entries.
+/// Encodes and decodes the commands in log entries.
 ///
 /// ```
 /// format version (1) | request id (8) | kind (1) | content
 /// ```
 ///
 /// The format version is the feature level that a reader needs. It is compared with the replicated
-/// feature level before anything behind it is read, so that members of different age refuse the
-/// same entries. Numbers of kinds and of enum constants are never given a new meaning.
+/// feature level before the rest is read, so members of different versions refuse the same entries.
+/// The numbers of kinds and enum constants are never reused.
 ///
-/// Whatever reaches a log must be read, or found unreadable, in the same way by every member of
-/// every version, whoever wrote it and however much memory there is. So what is read depends on the
-/// bytes alone, and takes no more than a multiple of them.
+/// Every member of every version must decode or reject an entry in the same way. Decoding therefore
+/// depends only on the bytes, and its memory is proportional to their number.
 public final class CommandCodec {
 
   /// The newest format that can be read.

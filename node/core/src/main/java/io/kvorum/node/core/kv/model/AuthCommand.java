@@ -1,7 +1,7 @@
 package io.kvorum.node.core.kv.model;
 
-/// A change of users, roles and their rights. Passwords come as hashes and tokens as digests: the
-/// log never holds a secret that could be used.
+/// A change of users, roles or permissions. It carries password hashes and token digests, so the
+/// log never holds a usable secret.
 public sealed interface AuthCommand extends Command {
 
   record Enable() implements AuthCommand {}

@@ -1,6 +1,6 @@
 package io.kvorum.node.core.kv.model;
 
-/// Why users, roles and permissions do not allow something.
+/// The reason why auth refuses a request.
 public enum AuthRefusal {
   NOT_ENABLED,
   /// Name or password is wrong.

@@ -5,8 +5,8 @@ import java.util.Arrays;
 
 /// An immutable byte string, ordered as unsigned bytes: a user's key or value.
 ///
-/// It wraps its array without a copy. Whoever makes one gives the array away, and whoever asks for
-/// the array only reads it.
+/// It wraps its array without copying. Callers must not modify an array that they pass in or get
+/// back.
 public final class Bytes implements Comparable<Bytes> {
 
   public static final Bytes EMPTY = new Bytes(new byte[0]);

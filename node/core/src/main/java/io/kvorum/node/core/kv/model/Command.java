@@ -3,7 +3,7 @@ package io.kvorum.node.core.kv.model;
 import io.kvorum.node.core.invariant.Invariant;
 import java.util.List;
 
-/// What a member may ask the cluster to do: the content of a command entry of the log.
+/// The content of a command entry in the log: a change that a member proposes to the cluster.
 public sealed interface Command
     permits Command.Put,
         Command.DeleteRange,

@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// What makes a request wrong whatever the state is: to be asked before it is proposed or read.
+/// Validates a request without looking at the state, before it is proposed or read.
 public final class CommandCheck {
 
   /// With all that is nested in it, a transaction holds at most so many times the operations that

@@ -2,10 +2,10 @@ package io.kvorum.node.core.kv.model;
 
 import org.jspecify.annotations.Nullable;
 
-/// One change of one key: what a watch delivers.
+/// One change of one key, as a watch delivers it.
 ///
-/// `previous` is the version that was live before the revision of the change; a created key has
-/// none, and neither has one whose earlier version is already compacted.
+/// `previous` is the version that was live before the change's revision. It is absent for a new
+/// key, and when that version has been compacted.
 public record Event(Kind kind, KeyValue current, @Nullable KeyValue previous) {
 
   public enum Kind {

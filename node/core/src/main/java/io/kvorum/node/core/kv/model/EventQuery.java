@@ -2,12 +2,12 @@ package io.kvorum.node.core.kv.model;
 
 import io.kvorum.node.core.invariant.Invariant;
 
-/// Asks for history: the events from a place up to and with `toRevision` whose keys are wanted.
+/// A query for history: the events of the wanted keys from a start position through `toRevision`.
 ///
-/// A page ends once it holds `maxEvents` or `maxBytes`, or once `maxRows` of history have been
-/// looked at. It ends where a revision does; a revision that holds a few pages more than that is
-/// still shown whole, a wider one only in parts, to who asks for them. Without `previousWanted` the
-/// events come without their previous versions.
+/// A page ends when it holds `maxEvents` or `maxBytes`, or when `maxRows` rows have been scanned.
+/// It ends at a revision boundary. A revision of up to a few pages is still returned whole; a wider
+/// one is returned only in parts, on request. Events carry previous versions only with
+/// `previousWanted`.
 ///
 /// @param fromSub the change of `fromRevision` to begin with
 /// @param inParts whether a page may end amid a revision

@@ -1,6 +1,6 @@
 package io.kvorum.node.core.kv.model;
 
-/// For whom a request is made: a user, and the auth revision at which that was established.
+/// The user who makes a request, and the auth revision at which the user was authenticated.
 ///
 /// @param authRevision 0 for nobody
 public record Identity(String user, long authRevision) {

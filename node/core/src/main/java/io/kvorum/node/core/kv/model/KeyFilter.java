@@ -1,6 +1,6 @@
 package io.kvorum.node.core.kv.model;
 
-/// Says which keys a reader of events wants.
+/// Selects the keys whose events a reader wants.
 @FunctionalInterface
 public interface KeyFilter {
   boolean wants(Bytes key);

@@ -1,7 +1,7 @@
 package io.kvorum.node.core.kv.model;
 
-/// A lease as the log knows it: its time to live, and what was left of it at the last checkpoint (0
-/// when there was none). Deadlines are the leader's affair.
+/// A lease as the log records it: its TTL, and the time remaining at the last checkpoint (0 if
+/// there was none). Only the leader tracks deadlines.
 public record Lease(long id, long ttlSeconds, long remainingSeconds) {
 
   /// The longest time to live that may be granted, as in etcd.

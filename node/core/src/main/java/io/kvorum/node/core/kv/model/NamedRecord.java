@@ -1,4 +1,4 @@
 package io.kvorum.node.core.kv.model;
 
-/// A record that lives beside the keys, see `RecordChange`.
+/// A record that is stored next to the keys, see [RecordChange].
 public record NamedRecord(Bytes name, Bytes value) {}

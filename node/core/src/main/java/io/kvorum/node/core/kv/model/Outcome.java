@@ -3,10 +3,9 @@ package io.kvorum.node.core.kv.model;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What became of a command or a read: an answer, or one of the failures that clients expect.
+/// The result of a command or read: a response, or one of the failures that clients expect.
 ///
-/// `revision` is what stands in the answer's header: the store's current revision once the command
-/// has been applied.
+/// `revision` goes into the response header. It is the store's revision after the command.
 public sealed interface Outcome {
 
   /// An answer.

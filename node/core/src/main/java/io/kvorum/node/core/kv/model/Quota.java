@@ -2,8 +2,8 @@ package io.kvorum.node.core.kv.model;
 
 import java.util.List;
 
-/// What a request is charged for against the quota, before it is proposed: as in etcd, the size of
-/// what it may write, and nothing for requests that only read or delete.
+/// The bytes that a request is charged against the quota before it is proposed. As in etcd, that is
+/// the size of what it may write; reads and deletes are free.
 public final class Quota {
 
   private static final long PUT_OVERHEAD = 256;

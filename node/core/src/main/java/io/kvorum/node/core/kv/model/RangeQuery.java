@@ -2,8 +2,8 @@ package io.kvorum.node.core.kv.model;
 
 /// A read of a range of keys, with every option of etcd's Range.
 ///
-/// `revision <= 0` reads the present state; `limit <= 0` is no limit. A bound of the filter that is
-/// 0 is unset. Whether the read is linearizable is the caller's affair: a view is what it is.
+/// `revision <= 0` reads the current state, `limit <= 0` means no limit, and a filter bound of 0 is
+/// unset. The caller is responsible for linearizability.
 public record RangeQuery(
     Bytes key,
     Bytes rangeEnd,

@@ -2,6 +2,6 @@ package io.kvorum.node.core.kv.model;
 
 import java.util.List;
 
-/// The answer to a `RangeQuery`. `count` is the number of keys in the range at the revision read,
-/// whatever limit and filter left over.
+/// The response to a [RangeQuery]. `count` is the number of keys in the range, before limit and
+/// filter.
 public record RangeResult(List<KeyValue> kvs, boolean more, long count) {}

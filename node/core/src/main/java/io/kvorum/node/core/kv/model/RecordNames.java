@@ -1,6 +1,6 @@
 package io.kvorum.node.core.kv.model;
 
-/// The names of the records that commands write themselves. Everything else belongs to the replica.
+/// The names of the records that commands write. The replica writes all others.
 public final class RecordNames {
 
   /// The text of the last `Command.ClusterVersion`.

@@ -1,7 +1,7 @@
 package io.kvorum.node.core.kv.model;
 
-/// The memory that the answer to a read may take, asked for while it is read: so a range far larger
-/// than the memory there is comes to a refusal instead of taking all of it.
+/// The memory that a response may use, reserved while the response is built. A range that is too
+/// large is refused before it exhausts the heap.
 @FunctionalInterface
 public interface ResponseBudget {
 

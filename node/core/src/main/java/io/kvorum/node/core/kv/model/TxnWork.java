@@ -3,12 +3,11 @@ package io.kvorum.node.core.kv.model;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// How much a transaction asks for, with both of its branches and all that is nested in them.
+/// The amount of work in a transaction, including both branches and nested transactions.
 ///
-/// A few bytes can ask for the same keys thousands of times. Once such a transaction is in the log,
-/// every member has to do all of it, and nothing else meanwhile. So a transaction that is not
-/// slight may read only so much ([MeteredSnapshot]), and one that writes is tried before it is
-/// proposed.
+/// A small request can read the same keys thousands of times. Once it is in the log, every member
+/// must run it and can apply nothing else meanwhile. A large transaction therefore has a read limit
+/// (`MeteredSnapshot`), and one that writes gets a dry run before it is proposed.
 public final class TxnWork {
 
   /// Locks, elections and the API server of Kubernetes need fewer.

@@ -1,8 +1,8 @@
 package io.kvorum.node.core.kv.model;
 
-/// A change of the tree that API v2 shows. Paths start with a slash and end without one; the root
-/// is "/". Times are nanoseconds since 1970 by the clock of who asks, so that every member applies
-/// the same: the present in `now`, and when a node ends in `expiration`, 0 for never.
+/// A change of the API v2 tree. Paths start with a slash and end without one; the root is "/".
+/// Times are nanoseconds since 1970 on the proposer's clock, so every member applies the same
+/// values. `expiration` is 0 for a node that never expires.
 public sealed interface V2Command extends Command {
 
   /// When the proposer made the command.

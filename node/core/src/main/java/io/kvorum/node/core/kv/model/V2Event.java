@@ -2,10 +2,10 @@ package io.kvorum.node.core.kv.model;
 
 import org.jspecify.annotations.Nullable;
 
-/// One change of the tree of API v2.
+/// One change of the API v2 tree.
 ///
-/// @param previous what was there before, if anything
-/// @param silent kept in the history, and told to nobody
+/// @param previous the node before the change, if any
+/// @param silent whether the event is kept in history without notifying watchers
 public record V2Event(Action action, V2Node node, @Nullable V2Node previous, boolean silent) {
 
   /// The kinds, by their number in the store.

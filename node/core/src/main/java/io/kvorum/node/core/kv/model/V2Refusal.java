@@ -1,6 +1,6 @@
 package io.kvorum.node.core.kv.model;
 
-/// Why the tree of API v2 refuses a change or a read, under etcd's numbers and texts.
+/// The errors of API v2, with etcd's codes and messages.
 public enum V2Refusal {
   KEY_NOT_FOUND(100, "Key not found"),
   COMPARE_FAILED(101, "Compare failed"),

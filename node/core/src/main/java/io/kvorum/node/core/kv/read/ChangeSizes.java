@@ -6,8 +6,8 @@ import io.kvorum.node.core.kv.store.Rows;
 
 import io.kvorum.node.core.kv.store.KvStore.Space;
 
-/// A walk over the same changes as a `HistoryWalk`, for a caller who adds up how long they are. It
-/// takes them as they lie, in the order of their keys, and leaves the values where they are.
+/// Iterates over the same changes as [HistoryWalk], for callers that need only their sizes. It goes
+/// in key order and does not copy values.
 public final class ChangeSizes implements WalkedChange, AutoCloseable {
 
   /// The numbers in front of a value: five varints of ten bytes or less.

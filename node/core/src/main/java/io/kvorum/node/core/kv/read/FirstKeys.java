@@ -9,8 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 
-/// The keys that come first in a query's order, as many as its limit allows, picked out of all that
-/// a walk finds. Keys that its sorting takes for equal stay in key order.
+/// Selects the first keys in a query's sort order, up to its limit. Ties stay in key order.
 final class FirstKeys {
 
   /// A key as the walk found it; `place` counts the keys before it.

@@ -15,12 +15,12 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// The checksum over all retained versions in the order of their revisions, over the same bytes as
-/// etcd's HashKV: revision keys and serialized `mvccpb.KeyValue`s.
+/// The checksum of all retained versions in revision order. It covers the same bytes as etcd's
+/// HashKV: revision keys and serialized `mvccpb.KeyValue`s.
 ///
-/// Of what lies at or below the compact revision only versions that are still visible at the hashed
-/// revision count, and no tombstones: so members agree whether or not they have removed the rest by
-/// now. When nothing is visible there, those count that the compaction keeps, as in etcd.
+/// At or below the compact revision it includes only versions that are still visible at the hashed
+/// revision, and no tombstones. Members therefore agree however far their compaction has come. If
+/// none is visible, it includes those that compaction keeps, as etcd does.
 ///
 /// @param visibleAt the revision at which an old version must be visible
 record HistoryHash(ReadView view, long upTo, long visibleAt) {

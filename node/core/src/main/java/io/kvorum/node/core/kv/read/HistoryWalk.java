@@ -14,13 +14,12 @@ import java.util.Arrays;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
-/// A walk over everything that a view retains, in the order in which it was written: each version
-/// of each key, and the deletions. What a compaction has not yet removed is part of it.
+/// Iterates over every version and deletion that a view retains, in the order of writing. That
+/// includes what compaction has not removed yet.
 ///
-/// Values lie in the order of their keys. So some thousand changes are read at once, and their
-/// values are looked up in that order: what was written together often lies together, and then a
-/// step finds the next one, where a look-up by itself would cost twenty times as much. What is held
-/// is bounded by its bytes; values for which there is no room are looked up when it is their turn.
+/// Values are stored in key order. The walk therefore reads a few thousand changes at a time and
+/// looks their values up in key order: the next value is often one step away, and a seek costs
+/// twenty times as much. The buffer is bounded; values that do not fit are looked up individually.
 public final class HistoryWalk implements WalkedChange, AutoCloseable {
 
   /// One change.

@@ -17,15 +17,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// How many keys exist, by buckets of neighbouring keys: the exact count of a range costs a walk
-/// through at most the two buckets in which it begins and ends, however many keys lie between.
+/// The number of keys in buckets of adjacent keys. An exact count of a range scans at most the two
+/// buckets at its ends.
 ///
-/// A bucket reaches from its own boundary up to the next one. Immutable: every view has the counts
-/// of its own moment. Each changed bucket is a META row of the batch that changed it, so a start
-/// reads the buckets and no keys.
+/// A bucket extends from its boundary to the next one. Immutable: each view has its own counts. A
+/// changed bucket is written as a META row in the same batch, so startup reads buckets and no keys.
 ///
-/// Invariant: the first boundary is the empty key, and the counts equal what is in LIVE. A bucket
-/// holds at most `MAX_BUCKET` keys whenever a batch has been written.
+/// Invariant: the first boundary is the empty key, and the counts match LIVE. After each batch a
+/// bucket holds at most `MAX_BUCKET` keys.
 public final class KeyCounts {
 
   /// A walk through a bucket takes a fraction of a millisecond; a million keys are some 1,500

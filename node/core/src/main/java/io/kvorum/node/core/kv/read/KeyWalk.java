@@ -4,8 +4,8 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.store.StoredVersion;
 
-/// A walk up the keys of a keyspace. It stands before the first one until `next`, and reads nothing
-/// until then: a read may fail, and nobody can close a walk that was never made.
+/// Iterates over the keys of a keyspace in ascending order. It reads nothing before the first
+/// `next`, so creating it cannot fail and leak a cursor.
 public interface KeyWalk extends AutoCloseable {
 
   /// Moves to the next key; false when there is none.

@@ -7,8 +7,8 @@ import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A snapshot of which only so much may be read, by one thread: all of it once, and a second's work
-/// more. Work is counted in bytes.
+/// A snapshot with a limit on how much may be read: all of it once, plus about a second of work.
+/// Work is counted in bytes. Not thread-safe.
 final class MeteredSnapshot implements KvStore.Snapshot {
 
   private static final long ALLOWANCE_BYTES = 512 << 20;

@@ -4,8 +4,8 @@ import io.kvorum.node.core.kv.store.KvStore;
 
 import java.util.Arrays;
 
-/// Finds keys of one space through one cursor. Those that are asked for in ascending order and lie
-/// near each other cost a step each; a key far off costs a seek.
+/// Looks up keys of one space through one cursor. A key shortly after the previous one costs a
+/// step; any other costs a seek.
 final class NearSearch implements AutoCloseable {
 
   /// A seek costs about as much as so many steps.

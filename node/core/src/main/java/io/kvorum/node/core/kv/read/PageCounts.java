@@ -5,10 +5,9 @@ import io.kvorum.node.core.kv.model.Bytes;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/// Remembers how many keys a paging client still has before it: after a page of a range at a
-/// revision, the count from the next page's first key on. It spares later pages at a revision that
-/// is by then an old one from counting again. One is shared by all readers of a member; it holds
-/// the latest `CAPACITY` answers, and losing one costs time only.
+/// Caches how many keys a paginating client has left, so later pages at an old revision need not
+/// count again. All readers of a member share one instance. It keeps the latest `CAPACITY` counts;
+/// a miss only costs time.
 public final class PageCounts {
 
   /// Clients that page at the same time are few; each needs one entry.

@@ -10,8 +10,8 @@ import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// The keys that existed at an earlier revision: for each key the newest version up to it, whether
-/// that is still the live one or has been overwritten since, unless it is a tombstone.
+/// The keys that existed at an earlier revision: for each key, the newest version up to that
+/// revision, unless it is a tombstone.
 ///
 /// @param revision the revision that is read, not below the compact revision
 /// @param current the revision that `present` shows

@@ -9,7 +9,7 @@ import io.kvorum.node.core.kv.store.StoredVersion;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import org.jspecify.annotations.Nullable;
 
-/// The keys that exist at the current revision of what is read.
+/// The keys that exist at the current revision.
 public record PresentKeys(KvStore.Reader reader, KeyCounts counts) implements Keyspace {
 
   @Override

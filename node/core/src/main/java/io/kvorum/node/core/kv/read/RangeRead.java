@@ -11,10 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Answers range queries from a keyspace: count, filter, order, limit, in this sense and order.
+/// Answers range queries from a keyspace: it counts, filters, sorts and limits, in that order.
 ///
-/// No more is held in memory than what the answer shows: what a filter leaves out is passed over,
-/// and of a sorted range with a limit only as many keys are kept.
+/// It holds only the keys of the response in memory, even for a sorted range with a limit.
 public final class RangeRead {
 
   private final Keyspace keys;

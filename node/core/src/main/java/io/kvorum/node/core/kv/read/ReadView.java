@@ -32,11 +32,11 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The state behind one applied batch, for any number of readers at once. It never changes; writers
-/// go on beside it.
+/// An immutable view of the state after one applied batch. Any number of threads may read it while
+/// writes continue.
 ///
-/// Readers share it by count: whoever wants to read retains it, reads, and closes it. A view that
-/// is closed by all is gone, so `maybeRetain` may say no; the reader then takes the newer one.
+/// Views are reference-counted: a reader retains the view, reads, and closes it. `maybeRetain`
+/// fails if the last reader has closed it; the reader then takes the newer view.
 public final class ReadView implements AutoCloseable {
 
   /// A store without a single key still has rows of its own.

@@ -4,9 +4,9 @@ import io.kvorum.node.core.kv.model.Outcome;
 
 import org.jspecify.annotations.Nullable;
 
-/// Which revisions a read may ask for.
+/// The revisions that a read may ask for.
 ///
-/// The compact revision is the replicated one: members remove old versions at different times, but
+/// It uses the replicated compact revision. Members remove old versions at different times, but
 /// refuse the same reads.
 public record ReadableRevisions(long compactRevision, long currentRevision) {
 

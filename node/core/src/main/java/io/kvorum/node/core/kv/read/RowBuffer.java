@@ -4,8 +4,8 @@ import io.kvorum.node.core.kv.store.KvStore;
 
 import java.util.Arrays;
 
-/// Keys or values copied out of cursors, one behind the other. It grows up to a limit and is used
-/// again and again, so that a walk over millions of rows makes no garbage.
+/// A reusable, bounded buffer of keys or values copied from cursors. It lets a scan of millions of
+/// rows run without allocating.
 final class RowBuffer {
 
   private static final int INITIAL_BYTES = 16 << 10;

@@ -1,7 +1,7 @@
 package io.kvorum.node.core.kv.read;
 
-/// The change that a walk stands on: all but the bytes of its key and its value. Of a deletion
-/// there is nothing but its place and its key.
+/// The current change of a walk, without the bytes of its key and value. A deletion has only a
+/// position and a key.
 public interface WalkedChange {
 
   /// The revision it was made in.

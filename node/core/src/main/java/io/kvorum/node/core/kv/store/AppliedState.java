@@ -6,9 +6,9 @@ import io.kvorum.node.core.kv.codec.ByteWriter;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 
-/// The numbers of the state machine behind some entry. They are one row, written with every batch.
+/// The state machine's counters after some entry. They are one row, written with every batch.
 ///
-/// Invariant: `compactRevision <= revision`; neither ever moves back, nor does the feature level.
+/// Invariant: `compactRevision <= revision`. Neither of them decreases, nor does the feature level.
 ///
 /// @param bytesAdded the cost of all versions ever written, see `Rows.cost`
 public record AppliedState(

@@ -6,10 +6,10 @@ import io.kvorum.node.core.kv.codec.ByteWriter;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 
-/// How far the physical removal of compacted versions has come.
+/// How far compacted versions have been deleted.
 ///
-/// Up to `finished` all is removed. A pass towards `target` is under way while the two differ; the
-/// next change it looks at is `(main, sub)`.
+/// Everything up to `finished` is deleted. While `target` differs from it, a pass is running and
+/// visits the change `(main, sub)` next.
 ///
 /// @param bytes the cost of all versions ever removed, see `Rows.cost`
 public record CompactionProgress(long finished, long target, long main, int sub, long bytes) {

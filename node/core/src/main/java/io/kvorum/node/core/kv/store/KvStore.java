@@ -3,14 +3,16 @@ package io.kvorum.node.core.kv.store;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The port to where the state lives: ordered byte maps ("spaces"), written in atomic batches.
+/// The storage interface of the state machine: ordered byte maps ("spaces"), written in atomic
+/// batches.
 ///
-/// A write is visible at once and durable after a later flush. What survives a crash is the state
-/// behind some whole batch, at or after the last flush: never a part of a batch, never one batch
-/// without those before it.
+/// A write is visible immediately and durable after a later flush. A crash leaves the state after
+/// some complete batch, at or after the last flush. It never leaves part of a batch, or a batch
+/// without its predecessors.
 ///
-/// Writers may be several threads, each batch on its own; a snapshot may be read by any. An
-/// implementation reports a failing disk by an exception of its own, which nobody here catches.
+/// Several threads may write, each with its own batch. Any thread may read a snapshot. An
+/// implementation reports disk failures with its own exception, which the state machine does not
+/// catch.
 public interface KvStore {
 
   /// The maps. Each is ordered by unsigned bytes.

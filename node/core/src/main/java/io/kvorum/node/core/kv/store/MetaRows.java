@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/// Reads the small things beside the keys: leases, alarms, named records.
+/// Reads the rows other than keys: leases, alarms and named records.
 public final class MetaRows {
 
   private static final Alarm.Type[] ALARM_TYPES = Alarm.Type.values();

@@ -7,16 +7,16 @@ import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import org.jspecify.annotations.Nullable;
 
-/// An entry of which a part is written: it changes more than one write to the store may hold.
+/// Marks an entry that is only partly written, because it changes more than one write may hold.
 ///
-/// The row is written with each part and goes with the last one. Whoever opens the store finishes
-/// the entry before anybody reads: it is committed, all that it does follows from the state before
-/// it, which history still shows, and what is left of it from the keys that are still there.
+/// The row is written with each part and deleted with the last. Opening the store finishes the
+/// entry before any read. That is possible because the entry is committed, history still shows the
+/// state before it, and the remaining keys show what is left to do.
 ///
-/// @param operation which of its operations is under way, those nested in transactions counted one
-///   by one; all before it are done
-/// @param sub the number of changes made so far
-/// @param data the command, as it stands in the log
+/// @param operation the index of the running operation, counting nested ones; all earlier ones are
+///   done
+/// @param sub the number of changes so far
+/// @param data the encoded command
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record PartialEntry(long index, long term, int operation, int sub, byte[] data) {
 

@@ -4,13 +4,13 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// An immutable sorted map from byte strings, whose changes are new maps that share all but a path
-/// with the old one. Each entry has a weight, and the sum of the weights below a key is found in
-/// one descent.
+/// A persistent sorted map with byte string keys: a change returns a new map that shares all but
+/// one path with the old one. Each entry has a weight, and one descent sums the weights below a
+/// key.
 ///
-/// A treap: a search tree by key and a heap by a priority that is drawn from the key's own bytes,
-/// so the shape depends on the content alone. The depth is logarithmic unless keys are chosen to
-/// collide; the keys here are boundaries that lie hundreds of user keys apart.
+/// It is a treap whose priorities are hashes of the keys, so its shape depends only on its content.
+/// Its depth is logarithmic unless keys are chosen to collide; the keys here are bucket boundaries,
+/// hundreds of user keys apart.
 public final class SortedTree<V> {
 
   @SuppressWarnings("ArrayRecordComponent") // Never compared.

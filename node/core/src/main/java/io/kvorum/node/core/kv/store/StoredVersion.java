@@ -3,7 +3,7 @@ package io.kvorum.node.core.kv.store;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyValue;
 
-/// One version of a key as the store holds it; `mod` and `sub` are its place in history.
+/// One version of a key as it is stored. `mod` and `sub` are its position in history.
 public record StoredVersion(long mod, int sub, long create, long version, long lease, Bytes value) {
 
   public KeyValue of(Bytes key) {

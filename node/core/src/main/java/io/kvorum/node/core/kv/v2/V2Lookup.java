@@ -4,7 +4,7 @@ import io.kvorum.node.core.kv.model.V2Refusal;
 
 import java.util.stream.IntStream;
 
-/// Finds a node of the tree of API v2 from the root down, so that what is missing can be named.
+/// Finds a node from the root down, so that an error can name the first missing directory.
 final class V2Lookup {
 
   private V2Lookup() {}

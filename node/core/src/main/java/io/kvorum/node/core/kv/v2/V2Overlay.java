@@ -14,8 +14,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The rows of API v2 in the middle of a batch: those of the store, and over them what the batch
-/// has changed so far.
+/// The API v2 rows during a batch: the batch's changes on top of the store.
 final class V2Overlay implements V2Store, V2Rows.V2Reader {
 
   /// What a change costs beside its bytes.

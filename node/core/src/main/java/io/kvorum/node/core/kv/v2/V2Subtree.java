@@ -11,9 +11,8 @@ import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Reads a directory of API v2 with its children, or with all below it. Nodes may be thousands of
-/// levels deep, so directories wait in a list until those below are read, not on the thread's
-/// stack.
+/// Reads a directory with its children or all its descendants. It does not recurse, because a tree
+/// may be thousands of levels deep.
 final class V2Subtree {
 
   /// An answer exists as nodes, as text, and as bytes on their way.

@@ -15,12 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Changes the tree of API v2, with the meaning that etcd's v2 store gives to each change. A change
-/// that is done takes the next index; one that is refused leaves nothing behind.
+/// Applies commands to the API v2 tree, with the semantics of etcd's v2 store. A successful change
+/// takes the next index; a refused one has no effect.
 ///
-/// A change may be wider than the memory, and a path thousands of levels deep. So nothing recurses,
-/// and it is written in parts, see `PartialEntry`: whoever applies a command to what a part of it
-/// left behind comes to the same state.
+/// A change may exceed the heap, and a path may be thousands of levels deep. So nothing recurses,
+/// and large changes are written in parts (see `PartialEntry`). Reapplying a partly written command
+/// yields the same state.
 final class V2Tree {
 
   /// Nodes that would have ended before the year 2000 were not meant to end.

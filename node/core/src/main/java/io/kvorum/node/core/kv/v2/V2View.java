@@ -13,7 +13,7 @@ import java.util.OptionalLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The tree of API v2 as one view shows it; to be read while the view is retained.
+/// The API v2 tree in one read view. It is valid while that view is retained.
 public final class V2View {
 
   private final V2Rows.V2Reader rows;
