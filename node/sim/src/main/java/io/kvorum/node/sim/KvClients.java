@@ -127,7 +127,7 @@ final class KvClients {
     return operation;
   }
 
-  /// The process that the calls went through is no more: their fate is unknown.
+  /// The process that the calls went through has ended: their fate is unknown.
   void lost(SimulatedProcess life) {
     waiting.values().stream()
         .filter(call -> call.life == life)

@@ -56,7 +56,7 @@ final class LeaseClients {
     boolean applied;
     boolean ended;
 
-    /// Its clock was started anew by then, and somebody was told.
+    /// Its clock was restarted by then, and somebody was told.
     long promisedSince;
 
     /// When its end was decided, once it has come about.

@@ -116,7 +116,7 @@ final class LivenessChecker {
     throw new Invariant.Violation("liveness: " + goal + " within " + MAX_TICKS + " ticks");
   }
 
-  /// Whoever leads may be about to lose its place: what is refused is asked again.
+  /// The leader may be about to lose its place: what is refused is asked again.
   private boolean writes() {
     ClientOperation now = underWay;
     if (now != null && now.result() instanceof ClientOperation.Result.Done) {

@@ -4,7 +4,7 @@ package io.kvorum.node.sim;
 public enum PlantedBug {
   /// The driver as it should be.
   NONE,
-  /// Agreement is told that a write is durable when it has only been asked for, so votes, accepted
+  /// The replica is told that a write is durable when it has only been asked for, so votes, accepted
   /// entries and acknowledgements are ahead of the disk.
   ACKNOWLEDGES_BEFORE_SYNC,
   /// Votes are not written.
@@ -19,7 +19,7 @@ public enum PlantedBug {
   READS_BEFORE_APPLIED,
   /// The log is cut behind what is applied, not behind what is flushed.
   CUTS_LOG_AHEAD_OF_STATE,
-  /// The log begins anew behind a snapshot whose content is not durable yet.
+  /// The log restarts after a snapshot whose content is not durable yet.
   LEAVES_SNAPSHOT_VOLATILE,
   /// An installed snapshot does not say so, and the log may not follow it yet.
   INSTALLS_WITHOUT_MARK,
@@ -27,7 +27,7 @@ public enum PlantedBug {
   FOLLOWERS_SKIP_MEMBERSHIP,
   /// After a timeout a command is sent once more, though it may have been done.
   REPEATS_COMMANDS_OF_UNKNOWN_FATE,
-  /// What is left of a long lease is not noted in the log, so that each new leader begins anew.
+  /// What is left of a long lease is not noted in the log, so that each new leader begins again.
   LOSES_LEASE_CHECKPOINT,
   /// Members tell clients that their lease is renewed without asking the leader.
   RENEWS_LEASES_WITHOUT_LEADING,

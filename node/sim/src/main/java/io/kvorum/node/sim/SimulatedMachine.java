@@ -299,7 +299,7 @@ final class SimulatedMachine {
     installed = world.bug == PlantedBug.INSTALLS_WITHOUT_MARK ? null : position;
   }
 
-  /// The log begins behind the snapshot now.
+  /// The log begins after the snapshot now.
   void logFollows(LogPosition position) {
     if (position.equals(installed)) {
       installed = null;

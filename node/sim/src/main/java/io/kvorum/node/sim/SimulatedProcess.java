@@ -239,7 +239,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
 
   // The agreement stage.
 
-  /// Happens in this life only, and not while the process is paused.
+  /// Happens in this process only, and not while the process is paused.
   void later(long delay, Runnable action) {
     world.schedule.in(delay, () -> runIfAlive(action));
   }
@@ -401,7 +401,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
         && (content instanceof Message.Heartbeat || content instanceof Message.HeartbeatReply);
   }
 
-  /// A message as it stands in a timeline.
+  /// A message as it is in a timeline.
   private record Shown(PeerMessage message) {
     @Override
     public String toString() {
@@ -529,7 +529,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     }
   }
 
-  /// Whoever changes the membership.
+  /// The client that changes the membership.
   record Operator(String what) implements Caller {}
 
   @Override

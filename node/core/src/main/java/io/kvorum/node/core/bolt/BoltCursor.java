@@ -69,7 +69,7 @@ final class BoltCursor implements BoltEntries {
     return false;
   }
 
-  /// A page without elements below another one would let a damaged tree go on for ever.
+  /// A page without elements below another one would let a damaged tree go on forever.
   private void descend(Place place) {
     int element = HEADER_BYTES + place.next++ * ELEMENT_BYTES;
     var child = new Place(file.page(BoltFormat.getLong(place.page, element + 8)));

@@ -6,10 +6,10 @@ public interface BoltEntries extends AutoCloseable {
   /// Moves to the next entry; false when there is none.
   boolean next();
 
-  /// The key of the entry it stands on.
+  /// The key of the entry it is on.
   byte[] key();
 
-  /// The value of the entry it stands on.
+  /// The value of the entry it is on.
   byte[] value();
 
   @Override

@@ -56,7 +56,7 @@ public final class BoltFile {
     return file;
   }
 
-  /// The page size stands in the first meta page; when that is damaged, the second one is looked
+  /// The page size is in the first meta page; when that is damaged, the second one is looked
   /// for behind a page of each possible size.
   private static Meta newest(Source source) {
     List<Meta> found = new ArrayList<>();

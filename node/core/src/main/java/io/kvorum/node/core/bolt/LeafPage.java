@@ -40,7 +40,7 @@ final class LeafPage {
     return (long) rows * BoltFormat.ELEMENT_BYTES + used;
   }
 
-  /// Adds the row that the walk stands on. Its key is above that of the row before; so it is told
+  /// Adds the row that the walk is on. Its key is above that of the row before; so it is told
   /// whether the caller's rows ascend.
   boolean maybeAdd(BoltRows row) {
     int keyLength = row.keyBytes();

@@ -96,10 +96,6 @@ public final class MemoryLog implements LogView {
     }
   }
 
-  /// How many writes a crash might lose.
-  public int unsyncedWrites() {
-    return unsynced.size();
-  }
 
   /// Loses all writes that were not synced, but for the first few, which had reached the disk by
   /// chance.
@@ -111,7 +107,7 @@ public final class MemoryLog implements LogView {
     written = new Content(synced);
   }
 
-  /// Begins anew after this position, durably; the hard state stays.
+  /// Restarts after this position, durably; the hard state stays.
   public void restart(LogPosition position) {
     Invariant.check(unsynced.isEmpty(), "no write is under way");
     written.restart(position);

@@ -29,7 +29,7 @@ public final class SimulatedDisk implements SegmentFiles {
   /// Versions of a sector that are remembered between two syncs; more tell nothing new.
   private static final int MAX_VERSIONS = 8;
 
-  /// The power has gone during an operation; the process that used the disk is no more.
+  /// The power has gone during an operation; the process that used the disk has ended.
   public static final class PowerLost extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

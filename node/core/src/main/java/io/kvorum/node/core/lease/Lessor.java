@@ -137,7 +137,7 @@ public final class Lessor {
     }
   }
 
-  /// A lease that was revoked and granted anew under its id, while this member was behind, is
+  /// A lease that was revoked and granted again under its id, while this member was behind, is
   /// another one: it runs for its own time.
   public void restored(ReadView view, long nowNanos) {
     var gone = new LinkedHashSet<>(clocks.keySet());
@@ -157,7 +157,7 @@ public final class Lessor {
 
   // ---- The leader's time
 
-  /// This member leads: all clocks start anew, as soon as it knows all of them.
+  /// This member leads: all clocks restart, as soon as it knows all of them.
   public void lead(long term, long nowNanos) {
     synchronized (monitor) {
       electedTerm = term;
@@ -317,7 +317,7 @@ public final class Lessor {
     record Unsure() implements Renewed {}
   }
 
-  /// Starts the lease's clock anew, if this member leads.
+  /// Restarts the lease's clock, if this member leads.
   ///
   /// A leader that has been paused may have been deposed without knowing, and a lease it does not
   /// know may have been granted elsewhere and not be applied here yet.
@@ -334,7 +334,7 @@ public final class Lessor {
     return renewed instanceof Renewed.Unknown ? new Renewed.Unsure() : renewed;
   }
 
-  /// Starts the lease's clock anew, when a quorum has just confirmed that this member leads, and
+  /// Restarts the lease's clock, when a quorum has just confirmed that this member leads, and
   /// what was committed by then is applied.
   public Renewed renewConfirmed(long id, long nowNanos) {
     long term = leadingTerm;

@@ -18,7 +18,7 @@ import java.util.zip.CRC32C;
 /// ```
 ///
 /// The head's CRC32C is seeded with the log's salt and the segment's number: what a recycled file
-/// held in a former life, or a stored value that looks like a record, never validates. It covers
+/// held in an earlier use, or a stored value that looks like a record, never validates. It covers
 /// the body's CRC and the CRC of the record before, which makes the records a chain; because that
 /// CRC is also stored, a record validates on its own when the one before it is damaged.
 ///

@@ -90,10 +90,10 @@ public final class Log implements LogView, AutoCloseable {
     return files.names().stream().anyMatch(Segment::isName);
   }
 
-  /// Makes a log that begins behind a position: `LogPosition.ZERO`, or that of a snapshot.
+  /// Makes a log that begins after a position: `LogPosition.ZERO`, or that of a snapshot.
   ///
   /// @param salt a random number, which clients cannot know
-  /// @param maintenanceWanted is told, from any thread, that `maintain` has work to do
+  /// @param maintenanceWanted is called, from any thread, when `maintain` has work to do
   public static Log create(
       SegmentFiles files,
       LogOptions options,
@@ -380,7 +380,7 @@ public final class Log implements LogView, AutoCloseable {
     return iterator.next();
   }
 
-  /// Begins the log anew behind a snapshot that has replaced the state; all entries, also those
+  /// Restarts the log after a snapshot that has replaced the state; all entries, also those
   /// appended and not yet synced, are gone. Durable when it returns: after a power loss during the
   /// call, the log is either the old or the new one.
   ///
@@ -520,7 +520,7 @@ public final class Log implements LogView, AutoCloseable {
   }
 
   /// Makes what was appended durable and provably so: a record behind the last one says that the
-  /// log was durable up to there, so that later damage is told from a torn tail.
+  /// log was durable up to there, so that later damage can be distinguished from a torn tail.
   @Override
   public void close() {
     try {

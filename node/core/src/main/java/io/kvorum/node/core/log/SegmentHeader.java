@@ -27,7 +27,7 @@ import java.util.zip.CRC32C;
 /// @param salt a secret number of the log, part of every record's checksum: a value that a client
 ///   stores can never pass for a record
 /// @param previous the end of the segment before; segment 0 when the log begins here. Bytes of that
-///   segment behind its end are dead for ever
+///   segment behind its end are dead forever
 /// @param fileBytes how long the file is as long as no other segment follows; 0 in logs that did
 ///   not note it
 record SegmentHeader(

@@ -23,7 +23,7 @@ final class SparePool {
   private final ArrayDeque<SegmentFile> unfinished = new ArrayDeque<>();
   private long nextNumber = 1;
 
-  /// Adopts the spare files that stand in the folder.
+  /// Adopts the spare files that are in the folder.
   SparePool(SegmentFiles files, LogOptions options) {
     this.files = files;
     this.options = options;
@@ -33,7 +33,7 @@ final class SparePool {
       }
     }
     if (!ready.isEmpty()) {
-      // Whoever recycled them may have ended before their names were durable. A segment's header
+      // The process that recycled them may have ended before their names were durable. A segment's header
       // written into a file that bears the name of another again would be damage.
       files.syncDirectory();
     }

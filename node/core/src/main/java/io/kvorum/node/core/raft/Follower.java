@@ -227,7 +227,7 @@ final class Follower implements Role {
     dropReads();
   }
 
-  /// The leader may never have got them: whoever asked asks again.
+  /// The leader may never have got them: the reader retries.
   private void dropReads() {
     forwardedReads.keySet().forEach(raft.outbox::dropRead);
     forwardedReads.clear();

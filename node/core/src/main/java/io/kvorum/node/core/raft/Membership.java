@@ -10,7 +10,7 @@ import java.util.Optional;
 ///
 /// Invariant: both lists are sorted, and no member appears twice.
 public record Membership(List<MemberId> voters, List<MemberId> learners) {
-  /// Of a member that joins and knows nobody yet.
+  /// The initial value for a member that joins.
   public static final Membership EMPTY = new Membership(List.of(), List.of());
 
   public Membership {

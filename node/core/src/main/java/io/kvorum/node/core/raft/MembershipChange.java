@@ -24,7 +24,7 @@ public sealed interface MembershipChange {
   @SuppressWarnings("ArrayRecordComponent")
   record Promote(MemberId member, byte[] context) implements MembershipChange {}
 
-  /// Takes a member out for good.
+  /// Takes a member out permanently.
   @SuppressWarnings("ArrayRecordComponent")
   record Remove(MemberId member, byte[] context) implements MembershipChange {}
 

@@ -149,7 +149,7 @@ public final class Raft {
     };
   }
 
-  /// Whoever acts in a term that is over is told so: it cannot make progress until it knows.
+  /// A sender in an old term gets a reply: it cannot make progress until it knows.
   private void answerEarlierTerm(MemberId from, Message message) {
     switch (message) {
       case Message.PreVoteRequest _ -> outbox.send(from, preVoteReply(term, false));
@@ -336,7 +336,7 @@ public final class Raft {
 
   /// Asks for an index to read at; a follower asks its leader.
   ///
-  /// @param contextId never used before by this member, nor by an earlier life of it: a late reply
+  /// @param contextId never used before by this member, nor by an earlier process of it: a late reply
   ///   would answer it with too low an index
   public ReadIndexOutcome readIndex(long contextId) {
     return switch (role) {

@@ -28,7 +28,7 @@ import java.util.TreeSet;
 /// @param version major.minor of the etcd API that all members speak; empty until agreed
 public record Cluster(
     SortedMap<MemberId, MemberRecord> members, SortedSet<MemberId> removed, String version) {
-  /// Of a member that joins and knows nobody yet.
+  /// The initial value for a member that joins.
   public static final Cluster UNKNOWN = new Cluster(new TreeMap<>(), new TreeSet<>(), "");
 
   public Cluster {

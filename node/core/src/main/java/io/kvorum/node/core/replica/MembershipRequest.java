@@ -7,7 +7,7 @@ import java.util.List;
 public sealed interface MembershipRequest {
   MemberId member();
 
-  /// Adds a member. Its id is made by whoever takes the request, since it depends on the time.
+  /// Adds a member. Its id is made by the member that takes the request, since it depends on the time.
   record Add(MemberId member, List<String> peerUrls, boolean learner) implements MembershipRequest {
     public Add {
       peerUrls = List.copyOf(peerUrls);
@@ -17,7 +17,7 @@ public sealed interface MembershipRequest {
   /// Gives a learner its vote.
   record Promote(MemberId member) implements MembershipRequest {}
 
-  /// Takes a member out for good.
+  /// Takes a member out permanently.
   record Remove(MemberId member) implements MembershipRequest {}
 
   /// Changes the peer URLs of a member and nothing else: a learner stays one, a name stays.

@@ -12,7 +12,7 @@ public sealed interface PeerMessage {
   /// at all: once an entry of a later one is committed, the sender knows which of them are lost,
   /// and may send those again.
   ///
-  /// @param session one life of the sender
+  /// @param session one process of the sender
   /// @param sequence counts up within the session: a doubled message is known by it
   record Forward(long session, long sequence, long term, List<byte[]> commands)
       implements PeerMessage {}

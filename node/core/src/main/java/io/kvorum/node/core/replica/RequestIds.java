@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class RequestIds {
   private final AtomicLong next;
 
-  /// @param start 64 random bits, new for each life of a member
+  /// @param start 64 random bits, new for each process of a member
   public RequestIds(long start) {
     this.next = new AtomicLong(start);
   }

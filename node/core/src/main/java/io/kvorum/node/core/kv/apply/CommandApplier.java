@@ -414,7 +414,7 @@ final class CommandApplier {
   }
 
   /// Writes an entry of API v2 in parts when it becomes too wide. The whole command is done again
-  /// by whoever finishes it, so no part of it needs to be remembered.
+  /// after a crash, so no part of it needs to be remembered.
   private final class V2MemoryLimit implements V2Store.MemoryLimit {
     private final Committed.CommandEntry entry;
 

@@ -62,7 +62,7 @@ public final class HistoryImport {
     return counts.total();
   }
 
-  /// Where compaction stands in what was imported.
+  /// Where compaction is in what was imported.
   ///
   /// @param compactRevision the lowest revision that can be read; -1 without any compaction
   /// @param removedUpTo up to where obsolete versions are gone

@@ -40,7 +40,7 @@ final class TxnWrite {
   /// The revision of its changes.
   private final long main;
 
-  /// Operations before this one were done in an earlier life.
+  /// Operations before this one were done in an earlier process.
   private final int firstOperation;
 
   /// The operation under way, those nested in transactions counted one by one.
@@ -49,7 +49,7 @@ final class TxnWrite {
   private int sub;
   private boolean leavesAnswerOut;
 
-  /// @param done what an earlier life has done of the entry
+  /// @param done what an earlier process has done of the entry
   TxnWrite(
       Workspace workspace,
       AppliedState before,
@@ -78,7 +78,7 @@ final class TxnWrite {
     }
   }
 
-  /// The current revision with what has been done so far: what stands in the answer's header.
+  /// The current revision with what has been done so far: the one in the answer's header.
   long revision() {
     return sub == 0 ? main - 1 : main;
   }
@@ -237,7 +237,7 @@ final class TxnWrite {
     return new Outcome.TxnDone(0, path.succeeded(), responses);
   }
 
-  /// Null if an earlier life did it, or there is no room for the answer.
+  /// Null if an earlier process did it, or there is no room for the answer.
   private Outcome.@Nullable OperationSuccess maybeRun(Operation next) {
     Outcome.OperationSuccess response =
         operation < firstOperation

@@ -138,7 +138,7 @@ final class Workspace implements Keyspace {
     commit(state);
   }
 
-  /// Goes on with an entry of which an earlier life wrote a part.
+  /// Goes on with an entry of which an earlier process wrote a part.
   void resumeParts() {
     isInParts = true;
     events = null;
@@ -414,7 +414,7 @@ final class Workspace implements Keyspace {
     private @Nullable Bytes liveKey;
     private Map.@Nullable Entry<Bytes, Cell> overEntry;
 
-    /// The key it stands on; without `stored`, `live` stands on it too.
+    /// The key it is on; without `stored`, `live` stands on it too.
     private @Nullable Bytes key;
 
     private @Nullable StoredVersion stored;

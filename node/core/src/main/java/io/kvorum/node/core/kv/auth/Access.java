@@ -76,7 +76,7 @@ public final class Access {
         user.isRoot() ? null : AuthRefusal.PERMISSION_DENIED);
   }
 
-  /// Of somebody who is known, whoever it is.
+  /// Requires any authenticated user.
   public @Nullable AuthRefusal anybody() {
     return general;
   }

@@ -204,7 +204,7 @@ public final class CommandCodec {
   }
 
   /// What speaks against bytes that another member wants in the log, if anything does. Those of a
-  /// later format are left to whoever knows it: the feature level decides about them.
+  /// later format are accepted unread: the feature level decides about them.
   public static Optional<String> problem(byte[] entry) {
     if (formatVersion(entry) > FORMAT_VERSION) {
       return Optional.empty();

@@ -3,7 +3,7 @@ package io.kvorum.node.core.kv.model;
 /// An alarm that a member has raised. Ordered by member, then by type.
 public record Alarm(long memberId, Type type) implements Comparable<Alarm> {
 
-  /// NONE only ever stands in requests: "all types" of a listing, nothing of an activation.
+  /// NONE only ever is in requests: "all types" of a listing, nothing of an activation.
   public enum Type {
     NONE,
     NO_SPACE,

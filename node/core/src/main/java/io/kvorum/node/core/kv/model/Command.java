@@ -85,7 +85,7 @@ public sealed interface Command
   /// Ends a lease and deletes its keys.
   record LeaseRevoke(long id) implements Command {}
 
-  /// Notes what is left of leases, so that a new leader does not start them anew.
+  /// Notes what is left of leases, so that a new leader does not restart them.
   record LeaseCheckpoint(List<Remaining> leases) implements Command {
 
     /// What was left of one lease.

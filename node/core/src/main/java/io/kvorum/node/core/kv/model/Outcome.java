@@ -81,7 +81,7 @@ public sealed interface Outcome {
 
   /// A node of the tree of API v2 was changed, or shown. `index` is that of the tree.
   ///
-  /// @param ended the paths of all nodes that are no more; null if there were too many to hold
+  /// @param ended the paths of all nodes that were removed; null if there were too many to hold
   record V2Done(long revision, long index, V2Event event, @Nullable List<String> ended)
       implements Success {}
 

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /// A node of the tree of API v2 as clients see it.
 ///
 /// @param path "" for the root
-/// @param value null for a directory, and for what is no more
+/// @param value null for a directory, and for a removed node
 /// @param expiration in nanoseconds since 1970; 0: never
 /// @param ttlSeconds what is left until then, rounded up
 /// @param children of a directory, as far as they were asked for; sorted by name

@@ -94,7 +94,7 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
       valueTo = 0;
     }
 
-    /// Takes over the row that stands in the buffer from where the reader is, up to its end.
+    /// Takes over the row that is in the buffer from where the reader is, up to its end.
     void take(ByteReader row, int end) {
       create = row.varint();
       version = row.varint();
@@ -256,7 +256,7 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
     return Bytes.wrap(Arrays.copyOfRange(keys.array(), slot.keyFrom, slot.keyTo));
   }
 
-  /// The change it stands on.
+  /// The change it is on.
   public Change change() {
     Slot slot = slots[at];
     Bytes key = keyOf(slot);

@@ -17,7 +17,7 @@ final class NearSearch implements AutoCloseable {
   private byte[] key = new byte[INITIAL_KEY_BYTES];
   private int keyLength;
 
-  /// Whether the cursor stands on a row, whose key then is `key`.
+  /// Whether the cursor is on a row, whose key then is `key`.
   private boolean isOnRow;
 
   /// Whether nothing lies between the key asked for last and the cursor.

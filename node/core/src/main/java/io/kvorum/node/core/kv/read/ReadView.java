@@ -56,7 +56,7 @@ public final class ReadView implements AutoCloseable {
     bytesRemoved = CompactionProgress.read(snapshot).bytes();
   }
 
-  /// What stands in memory.
+  /// What is in memory.
   public record Facts(List<Alarm> alarms, Accounts accounts) {}
 
   /// Retains the view for one more reader, unless the last one has already closed it.
@@ -69,7 +69,7 @@ public final class ReadView implements AutoCloseable {
     snapshot.close();
   }
 
-  /// The current revision: what stands in the header of answers.
+  /// The current revision: the one in the response header.
   public long revision() {
     return state.revision();
   }

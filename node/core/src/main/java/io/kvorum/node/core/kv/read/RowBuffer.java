@@ -33,7 +33,7 @@ final class RowBuffer {
     used = length;
   }
 
-  /// Adds the value that the cursor stands on, however long it is.
+  /// Adds the value that the cursor is on, however long it is.
   void addValue(KvStore.Cursor cursor) {
     int length = cursor.value(array, used);
     if (length > array.length - used) {
@@ -43,7 +43,7 @@ final class RowBuffer {
     used += length;
   }
 
-  /// Adds the value that the cursor stands on, unless that is too much.
+  /// Adds the value that the cursor is on, unless that is too much.
   boolean maybeAddValue(KvStore.Cursor cursor) {
     int length = cursor.value(array, used);
     if (length > array.length - used) {

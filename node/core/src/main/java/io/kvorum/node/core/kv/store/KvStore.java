@@ -66,13 +66,13 @@ public interface KvStore {
     /// behind or before the present row.
     boolean seek(byte[] key);
 
-    /// The key of the row it stands on.
+    /// The key of the row it is on.
     byte[] key();
 
-    /// The value of the row it stands on.
+    /// The value of the row it is on.
     byte[] value();
 
-    /// Copies the key of the row it stands on into the array, from a place of it on, as far as
+    /// Copies the key of the row it is on into the array, from a place of it on, as far as
     /// there is room.
     ///
     /// @return how long the key is
@@ -116,7 +116,7 @@ public interface KvStore {
     int sizeBytes();
   }
 
-  /// Reads what has been written by now; each call sees the newest state anew.
+  /// Reads what has been written by now; each call sees the newest state again.
   Reader latest();
 
   Snapshot snapshot();

@@ -47,7 +47,7 @@ final class V2Tree {
 
     /// It came about.
     ///
-    /// @param ended the paths of all nodes that are no more; null if there were too many to hold
+    /// @param ended the paths of all nodes that were removed; null if there were too many to hold
     record Done(V2Event event, @Nullable List<String> ended) implements Result {
 
       Outcome.V2Done at(long revision) {
