@@ -234,7 +234,7 @@ final class BackupTest {
     byte[] flipped = sound.clone();
     flipped[sound.length / 2] ^= 1;
     refused(flipped, "expected sha256 ");
-    refused(Arrays.copyOf(sound, sound.length / 2), "the file is cut off", "--skip-hash-check");
+    refused(Arrays.copyOf(sound, sound.length / 2), "the file is truncated", "--skip-hash-check");
   }
 
   private void refused(byte[] bytes, String reason, String... more) throws IOException {

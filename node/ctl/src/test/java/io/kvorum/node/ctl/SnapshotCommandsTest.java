@@ -57,7 +57,7 @@ final class SnapshotCommandsTest {
     flipped[bytes.length / 2] ^= 1;
     assertThat(status(flipped)).startsWith("Error: expected sha256 ").contains(", got ");
     assertThat(status(Arrays.copyOf(bytes, bytes.length / 2)))
-        .contains("the file is cut off: it should have ");
+        .contains("the file is truncated: it should have ");
     assertThat(status(new byte[9_000])).contains("this is not a bbolt file");
     assertThat(status(new byte[0])).contains("this is not a bbolt file");
   }

@@ -86,7 +86,7 @@ class MemberRecoveryTest {
       putWhenOpen(node, "a");
       node.stop();
       raiseLogFormat();
-      assertStops(node, ExitCode.NEWER_DATA, "format version", "start the newer program again");
+      assertStops(node, ExitCode.NEWER_DATA, "format version", "run a newer version");
     }
   }
 

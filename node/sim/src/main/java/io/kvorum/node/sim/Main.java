@@ -31,7 +31,7 @@ public final class Main {
     try {
       read(args);
     } catch (IllegalArgumentException wrong) {
-      System.err.println("kvorum sim: " + wrong.getMessage() + "; --help tells the flags");
+      System.err.println("kvorum sim: " + wrong.getMessage() + "; see --help");
       return WRONG_FLAG;
     }
     return soak() ? 0 : VIOLATED;
@@ -45,14 +45,14 @@ public final class Main {
 
     Simulates whole clusters, each from a seed, under faults: lost and reordered messages, partitions,
     power losses, failing disks, pauses, membership changes. Checks safety at every step, liveness when
-    the faults end, and that the clients' histories are linearizable. Ends with 0 if nothing was
-    violated, with 3 if something was, with 2 for a wrong flag.
+    the faults end, and that the clients' histories are linearizable. Exits with 0 on success,
+    3 on a violation, 2 on a usage error.
 
       --seeds N       runs N seeds (no limit with --seconds, else %d)
       --seconds S     stops after S seconds
       --from SEED     the first seed (default: a random one)
-      --seed SEED     runs this one only; a violation is shrunk and told with its timeline
-      --bug NAME      plants a mistake, to see it found:
+      --seed SEED     runs only this seed; shrinks a violation and prints its timeline
+      --bug NAME      plants a bug, to show that the checks find it:
                       %s
     """
         .formatted(DEFAULT_SEEDS, String.join("\n                  ", bugs));
@@ -84,7 +84,7 @@ public final class Main {
   private static long number(String flag, String value) {
     if (!value.matches("\\d{1,18}")) {
       throw new IllegalArgumentException(
-          "%s wants a whole number from 0 on, not \"%s\"".formatted(flag, value));
+          "%s needs a non-negative integer, not \"%s\"".formatted(flag, value));
     }
     return Long.parseLong(value);
   }
@@ -95,7 +95,7 @@ public final class Main {
         return known;
       }
     }
-    throw new IllegalArgumentException("--bug knows no \"%s\"".formatted(value));
+    throw new IllegalArgumentException("unknown bug \"%s\"".formatted(value));
   }
 
   private boolean soak() {

@@ -83,7 +83,7 @@ final class Soak {
     double seconds = Math.max(elapsedSeconds(), 1e-3);
     return String.format(
         Locale.ROOT,
-        "%d seeds in %.0f s (%.1f a second), %.0f simulated seconds a second, %d operations judged, %d histories undecided, %d violations",
+        "%d seeds in %.0f s (%.1f a second), %.0f simulated seconds a second, %d operations checked, %d histories undecided, %d violations",
         done,
         seconds,
         done / seconds,

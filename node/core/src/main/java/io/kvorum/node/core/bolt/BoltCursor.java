@@ -86,12 +86,12 @@ final class BoltCursor implements BoltEntries {
     long middle = from + (BoltFormat.getInt(place.page, element + 8) & 0xFFFF_FFFFL);
     long end = middle + (BoltFormat.getInt(place.page, element + 12) & 0xFFFF_FFFFL);
     if (end > place.page.length || isBucket != ofBuckets) {
-      throw new DamagedBoltException("an element of a page does not lie in it");
+      throw new DamagedBoltException("an element lies outside its page");
     }
     byte[] before = key;
     byte[] found = Arrays.copyOfRange(place.page, (int) from, (int) middle);
     if (before != null && Arrays.compareUnsigned(before, found) >= 0) {
-      throw new DamagedBoltException("the keys of a bucket do not ascend");
+      throw new DamagedBoltException("the keys of a bucket are not sorted");
     }
     key = found;
     value = Arrays.copyOfRange(place.page, (int) middle, (int) end);

@@ -48,7 +48,7 @@ public final class BoltFile {
     try (BoltCursor directory = new BoltCursor(file, file.page(file.meta.root), true)) {
       while (directory.next()) {
         if (!directory.isBucket() || directory.value().length < BUCKET_BYTES) {
-          throw new DamagedBoltException("something in the directory is no bucket");
+          throw new DamagedBoltException("the root bucket has an entry that is not a bucket");
         }
         file.buckets.put(new String(directory.key(), StandardCharsets.UTF_8), directory.value());
       }
@@ -79,7 +79,7 @@ public final class BoltFile {
     }
     if (newest.pages < 3 || newest.pages > source.sizeBytes() / newest.pageBytes) {
       throw new DamagedBoltException(
-          "the file is cut off: it should have %d pages of %d bytes and has %d bytes"
+          "the file is truncated: it should have %d pages of %d bytes and has %d bytes"
               .formatted(newest.pages, newest.pageBytes, source.sizeBytes()));
     }
     return newest;
@@ -135,7 +135,7 @@ public final class BoltFile {
   byte[] page(long id) {
     long offset = id * meta.pageBytes;
     if (id < 2 || id >= meta.pages) {
-      throw new DamagedBoltException("page " + id + " is referred to and does not exist");
+      throw new DamagedBoltException("page " + id + " is referenced but does not exist");
     }
     var header = new byte[HEADER_BYTES];
     source.read(offset, header);

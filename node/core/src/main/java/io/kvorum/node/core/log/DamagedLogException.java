@@ -16,13 +16,13 @@ public final class DamagedLogException extends RuntimeException {
 
   /// Something that is missing as a whole.
   public DamagedLogException(String path, String loss) {
-    this("the log does not fit to the state: %s: %s".formatted(path, loss), path, 0);
+    this("the log does not match the state: %s: %s".formatted(path, loss), path, 0);
   }
 
   private DamagedLogException(String damage, String path, long offset) {
     super(
         damage
-            + "; nothing was changed. If the other members are well, remove this member from the cluster, delete its data directory and add it again; else restore a backup");
+            + "; nothing was changed. If the other members are healthy, remove this member from the cluster, delete its data directory and add it again. Otherwise restore a backup");
     this.path = path;
     this.offset = offset;
   }

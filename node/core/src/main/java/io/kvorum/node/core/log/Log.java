@@ -538,7 +538,7 @@ public final class Log implements LogView, AutoCloseable {
 
   private void checkUsable() {
     if (failure != null) {
-      throw new DiskFailedException("use", files.path(), "its disk has failed before", failure);
+      throw new DiskFailedException("use", files.path(), "an earlier disk operation failed", failure);
     }
   }
 

@@ -30,7 +30,7 @@ public final class LogAlignment {
     if (found.start().index() > applied.index()) {
       throw new DamagedLogException(
           logPath,
-          "it begins behind %s, but the state ends at %s: what the state had made durable is lost"
+          "it begins after %s, but the state ends at %s: the state has lost durable data"
               .formatted(found.start(), applied));
     }
     if (holds(log, found, applied)) {
@@ -39,7 +39,7 @@ public final class LogAlignment {
     if (!applied.equals(installed)) {
       throw new DamagedLogException(
           logPath,
-          "it ends at %s and lacks %s, which the state has applied: entries and votes that were durable are lost"
+          "it ends at %s and lacks %s, which the state has applied: durable entries and votes are lost"
               .formatted(found.last(), applied));
     }
     HardState follows = following(found.hardState(), applied);

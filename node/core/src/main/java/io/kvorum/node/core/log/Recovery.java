@@ -107,7 +107,7 @@ final class Recovery {
       throw new DamagedLogException(
           newest.file.path(),
           size,
-          "the file ends here, but it was made %d bytes long: its end, or a segment behind it, is lost"
+          "the file ends here but should be %d bytes long: its end, or a later segment, is lost"
               .formatted(newest.header.fileBytes()));
     }
   }
@@ -122,7 +122,7 @@ final class Recovery {
     }
     if (found.lowerKey(previous) != null) {
       throw new DamagedLogException(
-          files.path() + "/" + Segment.name(previous), 0, "the segment is missing between others");
+          files.path() + "/" + Segment.name(previous), 0, "the segment is missing between two others");
     }
     return null;
   }
@@ -137,7 +137,7 @@ final class Recovery {
       case SegmentHeader.Reading.Newer(int version) ->
           throw new RefusedLogException(
               RefusedLogException.Reason.NEWER_FORMAT,
-              "the log %s has format version %d; this program knows versions up to %d: start the newer program again"
+              "the log %s has format version %d; this program supports versions up to %d: run a newer version"
                   .formatted(file.path(), version, SegmentHeader.FORMAT_VERSION));
       case SegmentHeader.Reading.Valid(SegmentHeader header, int crc) -> {
         checkBelongs(header, number, file);
@@ -159,7 +159,7 @@ final class Recovery {
     }
     if (!chain.isEmpty() && header.salt() != chain.getFirst().header.salt()) {
       throw new DamagedLogException(
-          file.path(), 0, "the segment is from another log than the ones behind it");
+          file.path(), 0, "the segment belongs to a different log than the later segments");
     }
   }
 
@@ -182,7 +182,7 @@ final class Recovery {
       throw new DamagedLogException(
           segment.file.path(),
           cursor.offset(),
-          "no valid record, but the log goes on in " + Segment.name(next.header.segment()));
+          "no valid record, but the log continues in " + Segment.name(next.header.segment()));
     }
   }
 
@@ -194,7 +194,7 @@ final class Recovery {
     }
     Invariant.check(
         head.firstIndex() <= contents.lastIndex() + 1,
-        "a record leaves a gap behind entry",
+        "a record leaves a gap after entry",
         contents.lastIndex(),
         head.firstIndex());
     if (head.firstIndex() <= contents.lastIndex()) {

@@ -10,7 +10,7 @@ public final class LostEntriesException extends RuntimeException {
 
   LostEntriesException(long acknowledged, long last) {
     super(
-        "this member had acknowledged the log up to entry %d, but has it only up to entry %d: what was durable is lost"
+        "this member acknowledged entries up to %d, but its log ends at %d: durable entries are lost"
             .formatted(acknowledged, last));
   }
 }

@@ -62,7 +62,7 @@ public record Membership(List<MemberId> voters, List<MemberId> learners) {
       case MembershipChange.AddLearner _ when contains(member) ->
           Optional.of("member " + member + " exists");
       case MembershipChange.Promote _ when !isLearner(member) ->
-          Optional.of("member " + member + " is no learner");
+          Optional.of("member " + member + " is not a learner");
       case MembershipChange.Remove _ when !contains(member) ->
           Optional.of("member " + member + " does not exist");
       case MembershipChange.Remove _ when voters.size() == 1 && isVoter(member) ->

@@ -126,7 +126,7 @@ final class MemberCodec {
       String text = in.readUTF();
       if (text.indexOf('\0') >= 0) {
         throw new IllegalArgumentException(
-            "no URL has a zero byte, which might not fit its record");
+            "a URL must not contain a zero byte");
       }
       texts.add(text);
     }
@@ -155,7 +155,7 @@ final class MemberCodec {
     try (var in = new DataInputStream(new ByteArrayInputStream(bytes))) {
       return reading.from(in);
     } catch (IOException truncated) {
-      throw new IllegalArgumentException("a member record that ends early", truncated);
+      throw new IllegalArgumentException("truncated member record", truncated);
     }
   }
 }

@@ -24,7 +24,7 @@ public sealed interface PeerMessage {
 
     public ForwardMembership {
       if (MemberCodec.maybeAsked(change) == null) {
-        throw new IllegalArgumentException("a membership change that can't be read");
+        throw new IllegalArgumentException("malformed membership change");
       }
     }
   }

@@ -113,7 +113,7 @@ final class KvTest {
     assertThat(applied.outcomes())
         .containsExactly(
             new Outcome.PutDone(2, null),
-            new Outcome.Unreadable("a constant's number: 200, 32"),
+            new Outcome.Unreadable("unknown enum constant: 200, 32"),
             new Outcome.PutDone(3, null));
     assertThat(kv.appliedIndex()).isEqualTo(3);
   }

@@ -145,7 +145,7 @@ class LogDamageTest {
 
           assertThatThrownBy(log::open)
               .isInstanceOf(DamagedLogException.class)
-              .hasMessageContaining("or a segment behind it, is lost");
+              .hasMessageContaining("or a later segment, is lost");
         });
   }
 

@@ -8,7 +8,7 @@ public final class FeatureLevelException extends RuntimeException {
     super(
         "the cluster has feature level "
             + level
-            + ", this program knows up to "
+            + ", this program supports up to "
             + KvStateMachine.MAX_FEATURE_LEVEL
             + "; run a newer version");
   }

@@ -88,7 +88,7 @@ public final class ByteReader {
     long value = varint();
     check(
         value >= 0 && value <= array.length - at,
-        "a count fits the bytes that follow",
+        "a count exceeds the remaining bytes",
         value,
         array.length - at);
     return (int) value;
@@ -96,7 +96,7 @@ public final class ByteReader {
 
   public boolean bool() {
     int value = u8();
-    check(value <= 1, "a flag is 0 or 1", value, 1);
+    check(value <= 1, "a flag must be 0 or 1", value, 1);
     return value == 1;
   }
 
@@ -129,7 +129,7 @@ public final class ByteReader {
 
   public <E extends Enum<E>> E constant(E[] constants) {
     int ordinal = u8();
-    check(ordinal < constants.length, "a constant's number", ordinal, constants.length);
+    check(ordinal < constants.length, "unknown enum constant", ordinal, constants.length);
     return constants[ordinal];
   }
 
@@ -147,6 +147,6 @@ public final class ByteReader {
   }
 
   private void need(int bytes) {
-    check(array.length - at >= bytes, "bytes needed, bytes left", bytes, array.length - at);
+    check(array.length - at >= bytes, "truncated (bytes needed, bytes left)", bytes, array.length - at);
   }
 }

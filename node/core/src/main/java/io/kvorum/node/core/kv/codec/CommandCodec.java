@@ -212,7 +212,7 @@ public final class CommandCodec {
     return switch (read(entry)) {
       case Content.Unreadable(String reason) -> Optional.of(reason);
       case Content.Sound(Command.FeatureLevel(int level)) when level > FORMAT_VERSION ->
-          Optional.of("no member of feature level " + level + " leads");
+          Optional.of("the leader does not support feature level " + level);
       case Content.Sound _ -> Optional.empty();
     };
   }
@@ -224,7 +224,7 @@ public final class CommandCodec {
     reader.end();
     ByteReader.check(
         format(command) == formatVersion(entry),
-        "the format of the command, that of the entry",
+        "the command's format differs from the entry's",
         format(command),
         formatVersion(entry));
     return command;
@@ -260,7 +260,7 @@ public final class CommandCodec {
         || inner == Kind.MEMBER_ATTRIBUTES
         || inner == Kind.CLUSTER_VERSION
         || inner == Kind.FEATURE_LEVEL) {
-      throw new ByteReader.Unreadable(inner + " is never on behalf of anybody");
+      throw new ByteReader.Unreadable(inner + " cannot be made on behalf of a user");
     }
     return new Command.OnBehalf(identity, read(reader, inner));
   }
@@ -321,7 +321,7 @@ public final class CommandCodec {
   private static RecordChange record(ByteReader reader) {
     Bytes name = reader.bytes();
     if (RecordNames.isOfMembers(name)) {
-      throw new ByteReader.Unreadable("records of members change with the members");
+      throw new ByteReader.Unreadable("member records change only through membership changes");
     }
     return new RecordChange(name, reader.bool() ? reader.bytes() : null);
   }

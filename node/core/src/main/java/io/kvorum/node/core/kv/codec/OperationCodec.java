@@ -49,7 +49,7 @@ final class OperationCodec {
 
   static Command.Put put(ByteReader reader) {
     int flags = reader.u8();
-    ByteReader.check(flags < 8, "a put has three flags", flags, 8);
+    ByteReader.check(flags < 8, "unknown flags of a put", flags, 8);
     long lease = reader.varint();
     return new Command.Put(
         reader.bytes(),
@@ -76,7 +76,7 @@ final class OperationCodec {
   }
 
   static Command.Txn txn(ByteReader reader, int depth) {
-    ByteReader.check(depth <= MAX_NESTED, "nested transactions", depth, MAX_NESTED);
+    ByteReader.check(depth <= MAX_NESTED, "transactions are nested too deeply", depth, MAX_NESTED);
     return new Command.Txn(
         reader.list(OperationCodec::compare),
         reader.list(from -> operation(from, depth)),
@@ -116,7 +116,7 @@ final class OperationCodec {
       case OPERATION_PUT -> put(reader);
       case OPERATION_DELETE -> delete(reader);
       case OPERATION_TXN -> txn(reader, depth + 1);
-      default -> throw new ByteReader.Unreadable("no operation has the number " + tag);
+      default -> throw new ByteReader.Unreadable("unknown operation " + tag);
     };
   }
 

@@ -112,7 +112,7 @@ final class V2CommandCodec {
   private static String path(ByteReader reader) {
     String path = reader.text();
     if (!V2Command.isPath(path)) {
-      throw new ByteReader.Unreadable("no path of a node: " + path.length() + " characters");
+      throw new ByteReader.Unreadable("invalid v2 path of " + path.length() + " characters");
     }
     return path;
   }
