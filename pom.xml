@@ -269,6 +269,12 @@
       </dependency>
       <dependency>
         <groupId>io.kvorum</groupId>
+        <artifactId>node-core</artifactId>
+        <version>${project.version}</version>
+        <classifier>fakes</classifier>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
         <artifactId>node-net</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -26,6 +26,11 @@
       <artifactId>node-storage</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>node-core</artifactId>
+      <classifier>fakes</classifier>
+    </dependency>
+    <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
     </dependency>

@@ -22,10 +22,31 @@
 
   <build>
     <plugins>
-      <!-- The scripts of the state machine run again over RocksDB, in the server's tests. -->
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
+          <!-- The fakes have a jar of their own, for tests, the benchmarks and the simulator. -->
+          <execution>
+            <id>default-jar</id>
+            <configuration>
+              <excludes>
+                <exclude>io/kvorum/node/core/fakes/**</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+          <execution>
+            <id>fakes</id>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+            <configuration>
+              <classifier>fakes</classifier>
+              <includes>
+                <include>io/kvorum/node/core/fakes/**</include>
+              </includes>
+            </configuration>
+          </execution>
+          <!-- The scripts of the state machine run again over RocksDB, in node/storage. -->
           <execution>
             <goals>
               <goal>test-jar</goal>

@@ -49,6 +49,12 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>node-core</artifactId>
+      <classifier>fakes</classifier>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>node-core</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>

@@ -19,6 +19,11 @@
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>
+      <artifactId>node-core</artifactId>
+      <classifier>fakes</classifier>
+    </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
       <artifactId>testkit</artifactId>
       <scope>test</scope>
     </dependency>

@@ -56,6 +56,17 @@ final class LayersTest {
   }
 
   @Test
+  void fakes_areUsedOnlyBySimulatorAndBenchmarks() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages("io.kvorum.node.core.fakes..", "io.kvorum.node.sim..", "io.kvorum.bench..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("io.kvorum.node.core.fakes..")
+        .check(ALL);
+  }
+
+  @Test
   void raftLogAndKv_dependOnNothingAboveThem() {
     noClasses()
         .that()
