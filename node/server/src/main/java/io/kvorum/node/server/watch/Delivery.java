@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/// Writes what the hub has for the streams of one event loop, in order, a megabyte at a time. An
-/// event is in memory once until it is written, and then once for each stream until the connection
-/// has taken it: all at once, one large value for many watchers would take all memory.
+/// Writes the responses for the streams of one event loop, in order, a megabyte at a time. An event
+/// is shared until it is written, and then copied for each stream. Writing everything at once could
+/// exhaust the memory with one large value for many watchers.
 final class Delivery {
 
   private static final long TURN_BYTES = 1 << 20;

@@ -5,8 +5,7 @@ import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.server.api.ResponseWriter;
 import org.jspecify.annotations.Nullable;
 
-/// Events as they go on the wire, each written at most once in either form however many watchers
-/// get it.
+/// Converts events to protobuf, at most once in each form, however many watchers receive them.
 final class EventWriter {
   /// What a key and value cost beside their bytes.
   private static final int OVERHEAD_BYTES = 64;

@@ -8,10 +8,10 @@ import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/// A watch by a thread of this member, which waits for the responses that a client would get.
+/// A watch for a thread inside this member, which blocks for the responses that a client would get.
 ///
-/// What is not taken yet is bounded as for a client: at a few responses the hub holds the watch
-/// back, and its events are read from the store later.
+/// It has the same backpressure as a client: after a few unread responses the watcher stalls, and
+/// catches up from the store later.
 public final class LocalWatch implements AutoCloseable {
   private static final int MAX_READY = 16;
 
@@ -24,8 +24,8 @@ public final class LocalWatch implements AutoCloseable {
     this.hub = hub;
     this.stream = new WatchStream(ImmediateEventExecutor.INSTANCE, new Client());
     hub.open(stream);
-    var wish = new Watcher.Wish(range, false, false, false, false, false);
-    hub.create(new WatchHub.Create(stream, wish, owner, 0, startRevision));
+    var options = new Watcher.Options(range, false, false, false, false, false);
+    hub.create(new WatchHub.Create(stream, options, owner, 0, startRevision));
   }
 
   private final class Client implements WatchStream.Client {
@@ -44,7 +44,7 @@ public final class LocalWatch implements AutoCloseable {
   /// last.
   public WatchResponse take() throws InterruptedException {
     WatchResponse response = responses.take();
-    if (response.getCancelReason().equals(WatchHub.NO_MEMORY)) {
+    if (response.getCancelReason().equals(CancelReason.NO_MEMORY)) {
       throw ApiError.TOO_MANY_REQUESTS.exception();
     }
     if (stream.isLagging()) {

@@ -5,9 +5,9 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// The events of the last batches: bridges the gap between what a watcher has read from the store
-/// and what has been handed out since that read began. Held only while one is under way: what is
-/// kept in a ring all the time outlives the young generation, and fills the old one with garbage.
+/// The events of the batches applied since the current read of history began. They are held only
+/// during a read: a permanent ring buffer would outlive the young generation and fill the old one
+/// with garbage.
 final class RecentEvents {
   /// At a full load of small writes this is several read times; beyond, the store is read again.
   private static final int MAX_EVENTS = 16_384;

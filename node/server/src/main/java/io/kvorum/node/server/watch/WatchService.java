@@ -19,8 +19,8 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
 
-/// The streams on which clients watch. Each request is read only when the answer to the one before
-/// has found room, so a client that never reads can't make this side pile up answers.
+/// The gRPC Watch service. It reads the next request only when the stream has room for a response,
+/// so responses cannot pile up for a client that never reads.
 public final class WatchService extends WatchGrpc.WatchImplBase {
   /// Below this many bytes in a connection's buffer the stream takes more: enough for a burst of
   /// events to leave in large writes.
@@ -49,17 +49,6 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
     return connection;
   }
 
-  /// As etcd writes an error into a text; clients look for parts of it.
-  static String cancelReason(ApiError refusal) {
-    Status status = refusal.status();
-    String code =
-        switch (status.getCode()) {
-          case PERMISSION_DENIED -> "PermissionDenied";
-          case UNAUTHENTICATED -> "Unauthenticated";
-          default -> "InvalidArgument";
-        };
-    return "rpc error: code = " + code + " desc = " + status.getDescription();
-  }
 
   /// One client's stream, on its event loop.
   private static final class Connection
@@ -140,21 +129,21 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
       ClientIdentity caller = credentials.caller();
       ApiError refusal = caller.refusal(backend.accounts(), access -> access.read(range));
       if (refusal != null) {
-        hub.refuse(stream, cancelReason(refusal));
+        hub.refuse(stream, CancelReason.denied(refusal));
         return;
       }
       if (range.isEmpty()) {
-        hub.refuse(stream, "mvcc: watcher range is empty");
+        hub.refuse(stream, CancelReason.EMPTY_RANGE);
         return;
       }
       if (request.getStartRevision() < 0) {
-        hub.refuse(stream, "etcdserver: mvcc: required revision has been compacted");
+        hub.refuse(stream, CancelReason.NEGATIVE_REVISION);
         return;
       }
       hub.create(
           new WatchHub.Create(
               stream,
-              wish(request, range),
+              options(request, range),
               caller,
               request.getWatchId(),
               request.getStartRevision()));
@@ -167,8 +156,8 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
       return KeyRange.of(start, Bytes.wrap(request.getRangeEnd().toByteArray()));
     }
 
-    private static Watcher.Wish wish(WatchCreateRequest request, KeyRange range) {
-      return new Watcher.Wish(
+    private static Watcher.Options options(WatchCreateRequest request, KeyRange range) {
+      return new Watcher.Options(
           range,
           request.getFiltersList().contains(FilterType.NOPUT),
           request.getFiltersList().contains(FilterType.NODELETE),

@@ -4,7 +4,7 @@ import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 
-/// The state as the hub sees it.
+/// The hub's access to the state.
 public interface WatchSource {
   /// The newest view, retained for the caller.
   ReadView retainView();

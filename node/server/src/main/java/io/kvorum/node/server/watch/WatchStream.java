@@ -9,11 +9,10 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// One client stream with its watchers.
+/// One client stream and its watchers.
 ///
-/// What is meant for the client goes from the hub to the stream's event loop in one task per batch.
-/// Bytes that are on that way, or that the connection has not taken, are bounded: a stream at the
-/// bound gets no events, and its watchers read them from the store later.
+/// Responses go from the hub to the stream's event loop in one task per batch. The bytes in transit
+/// are bounded. A full stream gets no events; its watchers read them from the store later.
 final class WatchStream {
   /// Bytes handed over and not yet written: a few batches, so that a healthy client never stalls.
   private static final long MAX_PENDING_BYTES = 1 << 20;
@@ -68,12 +67,12 @@ final class WatchStream {
 
   void add(Watcher watcher) {
     watchers.put(watcher.id(), watcher);
-    watcherBytes += watcher.wish().bytes();
+    watcherBytes += watcher.options().bytes();
   }
 
   @Nullable Watcher remove(long id) {
     Watcher removed = watchers.remove(id);
-    watcherBytes -= removed == null ? 0 : removed.wish().bytes();
+    watcherBytes -= removed == null ? 0 : removed.options().bytes();
     return removed;
   }
 
@@ -97,7 +96,7 @@ final class WatchStream {
     closed = true;
   }
 
-  boolean takesEvents() {
+  boolean hasRoomForEvents() {
     return pendingBytes.get() + outgoingBytes < MAX_PENDING_BYTES && client.isReady();
   }
 

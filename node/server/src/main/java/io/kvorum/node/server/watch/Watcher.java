@@ -7,14 +7,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One watch of one stream. Belongs to the hub.
+/// One watch on one stream. Only the hub's thread uses it.
 ///
-/// Invariant: every wanted event below `next` has been handed to the stream, and none from `next`
-/// on.
+/// Invariant: the stream has received every wanted event below `next`, and none from `next` on.
 final class Watcher {
   private final WatchStream stream;
   private final long id;
-  private final Wish wish;
+  private final Options options;
   private final ClientIdentity owner;
   private long next;
   private Place place = Place.STALLED;
@@ -24,14 +23,14 @@ final class Watcher {
   /// The events of the batch under way that this watcher wants.
   private List<EventWriter.Written> batch = new ArrayList<>();
 
-  /// What a client asked for.
+  /// The options of a watch.
   ///
   /// @param noPuts leaves out puts
   /// @param noDeletes leaves out deletes
   /// @param previous wants previous versions with the events
-  /// @param progress wants to hear the revision now and then while nothing happens
+  /// @param progress wants periodic progress notifications while idle
   /// @param fragment large responses may come in pieces
-  record Wish(
+  record Options(
       KeyRange range,
       boolean noPuts,
       boolean noDeletes,
@@ -55,10 +54,10 @@ final class Watcher {
     }
   }
 
-  Watcher(WatchStream stream, long id, Wish wish, ClientIdentity owner, long next, long nowNanos) {
+  Watcher(WatchStream stream, long id, Options options, ClientIdentity owner, long next, long nowNanos) {
     this.stream = stream;
     this.id = id;
-    this.wish = wish;
+    this.options = options;
     this.owner = owner;
     this.next = next;
     this.lastSentNanos = nowNanos;
@@ -72,15 +71,15 @@ final class Watcher {
     return id;
   }
 
-  Wish wish() {
-    return wish;
+  Options options() {
+    return options;
   }
 
   KeyRange range() {
-    return wish.range();
+    return options.range();
   }
 
-  /// Who watches, as it was known at the beginning.
+  /// The caller that created the watch.
   ClientIdentity owner() {
     return owner;
   }
@@ -96,15 +95,15 @@ final class Watcher {
 
   /// Where the watcher gets its next events.
   enum Place {
-    /// From each batch as it comes: it stands in the index.
+    /// From each batch as it is applied.
     SYNCED,
     /// From the store, by the next read.
     BEHIND,
-    /// From the store, in parts: its next revision has too many for one page.
+    /// From the store, in parts: its next revision is too large for one page.
     WIDE,
-    /// From the store, by the read under way.
+    /// From the store, by the running read.
     READING,
-    /// From nowhere: its stream takes no more now.
+    /// Nowhere for now, because its stream is full.
     STALLED,
     /// It was cancelled, or its stream is gone.
     ENDED
@@ -142,7 +141,7 @@ final class Watcher {
   /// Notes an event of the batch if it is wanted; true if it is the first of the batch.
   boolean note(EventWriter.Written written) {
     Event event = written.event();
-    if (event.revision() < next || !wish.wants(event)) {
+    if (event.revision() < next || !options.wants(event)) {
       return false;
     }
     batch.add(written);

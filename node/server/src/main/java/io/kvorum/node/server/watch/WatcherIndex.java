@@ -9,8 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/// The watchers that get events as they happen: those of one key by that key, those of ranges by
-/// what the ranges hold.
+/// Finds the watchers of a key: single-key watchers by hash, range watchers by interval.
 final class WatcherIndex {
   private final Map<Bytes, Set<Watcher>> byKey = new HashMap<>();
   private final IntervalIndex<Watcher> byRange = new IntervalIndex<>();

@@ -2,8 +2,8 @@ package io.kvorum.node.server.watch;
 
 import io.kvorum.node.core.invariant.Invariant;
 
-/// The memory of wide revisions that go out whole: from their first collected part until the
-/// connection has taken the response.
+/// The memory budget for wide revisions that are sent in one response. Memory is held from the
+/// first buffered part until the connection accepts the response.
 final class WholeRevisions {
   private final long capacity;
 
@@ -15,8 +15,8 @@ final class WholeRevisions {
   }
 
   /// Whether one more may begin: one that gave way before begins only alone.
-  boolean hasRoom(boolean putOff) {
-    return putOff ? taken == 0 : taken < capacity;
+  boolean hasRoom(boolean postponed) {
+    return postponed ? taken == 0 : taken < capacity;
   }
 
   /// Takes room for a part of a revision; false if there is none.

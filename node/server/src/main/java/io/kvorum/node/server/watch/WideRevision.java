@@ -4,12 +4,7 @@ import io.kvorum.node.server.watch.EventWriter.Written;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The revision that a watcher is at, when it has more events than one page of history may hold: it
-/// is read part by part.
-///
-/// A watcher that takes fragments gets each part as it is read. Another one gets the whole revision
-/// in one response, as a watch promises, so the parts are collected; the memory for that is
-/// bounded, see [WholeRevisions].
+/// One watcher's progress through a revision that is read in parts, see [WideDelivery].
 final class WideRevision {
   private final long revision;
 
@@ -21,10 +16,10 @@ final class WideRevision {
   private long collectedBytes;
   private boolean begun;
 
-  /// Events of it are with the client, which waits for the end.
-  private boolean told;
+  /// The client has some fragments and waits for the last.
+  private boolean sentFragments;
 
-  private boolean putOff;
+  private boolean postponed;
 
   WideRevision(long revision, long nowNanos) {
     this.revision = revision;
@@ -54,17 +49,17 @@ final class WideRevision {
     return begun;
   }
 
-  boolean isTold() {
-    return told;
+  boolean hasSentFragments() {
+    return sentFragments;
   }
 
-  void setTold() {
-    told = true;
+  void setSentFragments() {
+    sentFragments = true;
   }
 
   /// Whether it had to give way to others, and waits until they are done.
-  boolean isPutOff() {
-    return putOff;
+  boolean isPostponed() {
+    return postponed;
   }
 
   void collect(List<Written> part, long bytes) {
@@ -82,10 +77,10 @@ final class WideRevision {
     return all;
   }
 
-  /// Begins anew, later.
-  void putOff() {
+  /// Starts over, later.
+  void postpone() {
     forget();
-    putOff = true;
+    postponed = true;
     nextSub = 0;
     begun = false;
   }

@@ -1,4 +1,5 @@
-/// Watches: events on their way from the apply stage to clients.
+/// Watches: delivers events from the apply stage to clients. Start at `WatchHub`; `CancelReason`
+/// lists why a watch may be cancelled.
 @NullMarked
 package io.kvorum.node.server.watch;
 

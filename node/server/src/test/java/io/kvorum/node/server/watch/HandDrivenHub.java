@@ -164,15 +164,15 @@ final class HandDrivenHub implements WatchSource {
 
     void watch(String key, String end, long startRevision, boolean fragment) {
       var range = KeyRange.of(Bytes.utf8(key), Bytes.utf8(end));
-      var wish = new Watcher.Wish(range, false, false, false, true, fragment);
-      hub.create(new WatchHub.Create(stream, wish, ClientIdentity.Known.NOBODY, 0, startRevision));
+      var options = new Watcher.Options(range, false, false, false, true, fragment);
+      hub.create(new WatchHub.Create(stream, options, ClientIdentity.Known.NOBODY, 0, startRevision));
     }
 
     /// Watches all keys from now on.
     void watchAs(ClientIdentity owner) {
       var all = KeyRange.of(Bytes.utf8("\0"), Bytes.utf8("\0"));
-      var wish = new Watcher.Wish(all, false, false, false, false, false);
-      hub.create(new WatchHub.Create(stream, wish, owner, 0, 0));
+      var options = new Watcher.Options(all, false, false, false, false, false);
+      hub.create(new WatchHub.Create(stream, options, owner, 0, 0));
     }
 
     void askForProgress() {

@@ -27,7 +27,7 @@ final class WatchBugsTest {
   /// The answer to a request for progress went past events that were already on their way. Here it
   /// promises what it says, whatever falls behind meanwhile.
   @Test
-  void issue15220_progressNeverOvertakesEvents() {
+  void issue15220_progressNeverOverhasRoomForEvents() {
     Seeds.forEach(SEEDS, random -> progressIsTrue(new HandDrivenHub(), random));
   }
 
@@ -90,7 +90,7 @@ final class WatchBugsTest {
 
   /// Watchers without an event of theirs did not count as up to date, and were told nothing.
   @Test
-  void issue17507_watcherWithoutEvents_isToldTheRevision() {
+  void issue17507_watcherWithoutEvents_hasSentFragmentsTheRevision() {
     HandDrivenHub.Client client = hub.new Client();
     client.watch("never", "", 0);
     hub.put("elsewhere");
@@ -280,7 +280,7 @@ final class WatchBugsTest {
       full.settle();
 
       assertThat(greedy.stream.watchers()).hasSize(16);
-      assertThat(greedy.responses.getLast().getCancelReason()).isEqualTo(WatchHub.NO_MEMORY);
+      assertThat(greedy.responses.getLast().getCancelReason()).isEqualTo(CancelReason.NO_MEMORY);
       assertThat(other.stream.watchers()).hasSize(1);
       full.hub.closed(greedy.stream);
       full.hub.closed(other.stream);

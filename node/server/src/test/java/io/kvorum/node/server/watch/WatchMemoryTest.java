@@ -13,7 +13,7 @@ final class WatchMemoryTest {
   private final HandDrivenHub hand = new HandDrivenHub();
 
   @Test
-  void wishesThatWait_countAsWatchers_untilTheHubHasSeenThem() {
+  void queuedCreates_countAsWatchers_untilTheHubHasSeenThem() {
     var gone = hand.new Client();
     hand.hub.closed(gone.stream);
     String key = "k".repeat(1 << 20);
@@ -29,7 +29,7 @@ final class WatchMemoryTest {
 
     assertThat(client.responses)
         .extracting(WatchResponse::getCancelReason)
-        .containsExactly(WatchHub.NO_MEMORY, "");
+        .containsExactly(CancelReason.NO_MEMORY, "");
   }
 
   @Test

@@ -1,0 +1,145 @@
+package io.kvorum.node.server.watch;
+
+import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Event;
+import io.kvorum.node.core.kv.model.EventQuery;
+import io.kvorum.node.core.kv.model.KeyFilter;
+import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.proto.etcd.ResponseHeader;
+import io.kvorum.node.proto.etcd.WatchResponse;
+import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.server.api.ClientIdentity;
+import io.kvorum.node.server.stage.Mailbox;
+import io.kvorum.node.server.stage.StageThread;
+import io.kvorum.node.server.stage.StateObserver;
+import io.kvorum.node.server.status.MemberCounters;
+import io.kvorum.node.server.watch.EventWriter.Written;
+import io.kvorum.node.server.watch.Watcher.Place;
+import io.netty.util.concurrent.EventExecutor;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Builds responses and hands them to the streams' event loops.
+///
+/// All responses of a stream take the same path, in order: one task for each event loop and run of
+/// the hub. So an event never overtakes its `created` response, and a progress notification never
+/// overtakes an event.
+final class WatchResponses {
+
+  /// The watch id of responses that concern no watcher, or all watchers of a stream.
+  static final long NO_WATCHER = -1;
+
+  private final WatchSource source;
+  private final MemberCounters counters;
+  private final WatchHub.Settings settings;
+  private final Consumer<WatchStream> ready;
+  private final LinkedHashSet<WatchStream> streamsToFlush = new LinkedHashSet<>();
+  private final Map<EventExecutor, Delivery> deliveries = new LinkedHashMap<>();
+
+  WatchResponses(WatchSource source, MemberCounters counters, WatchHub.Settings settings, Consumer<WatchStream> ready) {
+    this.source = source;
+    this.counters = counters;
+    this.settings = settings;
+    this.ready = ready;
+  }
+
+  WatchResponse.Builder response(long id, long atRevision) {
+    ResponseHeader header = source.header(atRevision);
+    return WatchResponse.newBuilder().setHeader(header).setWatchId(id);
+  }
+
+  /// Sends events unless the watcher's stream is full.
+  ///
+  /// @param revision the hub's revision, for the header
+  boolean maybeSend(Watcher watcher, List<Written> events, long revision) {
+    WatchStream stream = watcher.stream();
+    if (!stream.hasRoomForEvents()) {
+      watcher.advanceTo(events.getFirst().event().revision());
+      return false;
+    }
+    long last = events.getLast().event().revision();
+    sendEvents(watcher, events, last, false, revision);
+    watcher.advanceTo(last + 1);
+    return true;
+  }
+
+  /// Sends events whose newest revision is `last`.
+  ///
+  /// @param unfinished whether more of that revision follows
+  void sendEvents(Watcher watcher, List<Written> events, long last, boolean unfinished, long revision) {
+    WatchStream stream = watcher.stream();
+    boolean previous = watcher.options().previous();
+    // A response without events tells the client that it has everything up to the header's
+    // revision. The empty last fragment of a wide revision must not claim more than that revision.
+    long atRevision = events.isEmpty() ? last : Math.max(revision, last);
+    var response = response(watcher.id(), atRevision);
+    long bytes = 0;
+    for (Written event : events) {
+      long eventBytes = event.bytes(previous);
+      boolean full = bytes > 0 && bytes + eventBytes >= settings.fragmentBytes();
+      if (full && watcher.options().fragment()) {
+        send(stream, response.setFragment(true), bytes);
+        response = response(watcher.id(), atRevision);
+        bytes = 0;
+      }
+      response.addEvents(event.form(previous));
+      bytes += eventBytes;
+    }
+    send(stream, response.setFragment(unfinished), bytes);
+    counters.events.add(events.size());
+    watcher.sent(System.nanoTime());
+  }
+
+  void send(WatchStream stream, WatchResponse.Builder response) {
+    send(stream, response, 0);
+  }
+
+  private void send(WatchStream stream, WatchResponse.Builder response, long bytes) {
+    if (stream.add(response.build(), bytes)) {
+      streamsToFlush.add(stream);
+    }
+  }
+
+  /// Runs `receipt` on the stream's event loop, after the responses so far have been written.
+  void afterResponses(WatchStream stream, Runnable receipt) {
+    stream.setReceipt(receipt);
+    streamsToFlush.add(stream);
+  }
+
+  void forget(WatchStream stream) {
+    streamsToFlush.remove(stream);
+  }
+
+  /// Hands the collected responses to the event loops.
+  void flush() {
+    if (streamsToFlush.isEmpty()) {
+      return;
+    }
+    Map<EventExecutor, List<WatchStream.Parcel>> byHome = new LinkedHashMap<>();
+    for (WatchStream stream : streamsToFlush) {
+      byHome.computeIfAbsent(stream.home(), _ -> new ArrayList<>()).add(stream.takeOutgoing());
+    }
+    streamsToFlush.clear();
+    byHome.forEach((home, parcels) ->
+        deliveries
+            .computeIfAbsent(home, _ -> new Delivery(home, ready, settings.congested()))
+            .send(parcels));
+  }
+
+}
