@@ -1,5 +1,7 @@
 package io.kvorum.node.core.log;
 
+import io.kvorum.node.core.raft.EntryRing;
+
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.LogPosition;
@@ -32,11 +34,9 @@ final class LogContents {
   /// one: after entries were replaced, the old ones still stand on disk behind the last mark.
   private boolean markNext = true;
 
-  /// The entries from `recentFirst` to `lastIndex`. Invariant: start.index < recentFirst.
-  private final RecentEntries recent = new RecentEntries();
+  /// The newest entries. Invariant: start.index < recent.first, and they end at `lastIndex`.
+  private final EntryRing recent = new EntryRing(1);
 
-  private long recentFirst;
-  private long recentBytes;
 
   LogContents(LogPosition start, long recentBytesLimit) {
     this.recentBytesLimit = recentBytesLimit;
@@ -51,9 +51,7 @@ final class LogContents {
     terms.clear();
     marks.clear();
     markNext = true;
-    recent.clear();
-    recentFirst = lastIndex + 1;
-    recentBytes = 0;
+    recent.restart(lastIndex + 1);
   }
 
   LogPosition start() {
@@ -88,21 +86,19 @@ final class LogContents {
     terms.truncate(index);
     marks.truncate(index);
     markNext = true;
-    while (lastIndex >= index) {
-      if (lastIndex >= recentFirst) {
-        recentBytes -= recent.removeLast().size();
-      }
-      lastIndex--;
+    lastIndex = Math.min(lastIndex, index - 1);
+    if (index < recent.first()) {
+      recent.restart(index);
+    } else {
+      recent.cutFrom(index);
     }
-    recentFirst = Math.min(recentFirst, index);
   }
 
   void add(Entry entry) {
     Invariant.check(entry.index() == lastIndex + 1, "not the next entry", entry.index(), lastIndex);
     addTerm(entry.index(), entry.term());
     lastIndex = entry.index();
-    recent.addLast(entry);
-    recentBytes += entry.size();
+    recent.add(entry);
   }
 
   private void addTerm(long index, long term) {
@@ -134,35 +130,25 @@ final class LogContents {
   /// The mark for an entry that is in the log and not in memory any more.
   Mark markFor(long index) {
     int at = marks.floor(index);
-    long until = at + 1 < marks.size() ? marks.get(at + 1, 0) : recentFirst;
-    until = Math.min(until, recentFirst);
+    long until = at + 1 < marks.size() ? marks.get(at + 1, 0) : recent.first();
+    until = Math.min(until, recent.first());
     return new Mark(new DiskOffset(marks.get(at, 1), (int) marks.get(at, 2)), until);
   }
 
   /// The first index that is still in memory.
   long recentFirst() {
-    return recentFirst;
+    return recent.first();
   }
 
   /// Entries in memory from `from` until before `until`, at most `maxBytes` but at least one.
   List<Entry> recent(long from, long until, long maxBytes) {
-    var entries = new ArrayList<Entry>();
-    long bytes = 0;
-    for (long index = from; index < until; index++) {
-      Entry entry = recent.get((int) (index - recentFirst));
-      bytes += entry.size();
-      if (bytes > maxBytes && !entries.isEmpty()) {
-        break;
-      }
-      entries.add(entry);
-    }
-    return entries;
+    return recent.slice(from, until, maxBytes);
   }
 
   /// Lets go of the oldest entries in memory beyond the limit; all must have been written.
   void trimRecent() {
-    while (recentBytes > recentBytesLimit) {
-      forgetOldestRecent();
+    while (recent.bytes() > recentBytesLimit) {
+      recent.dropFirst();
     }
   }
 
@@ -174,13 +160,9 @@ final class LogContents {
     start = new LogPosition(term(index), index);
     terms.dropBefore(terms.floor(Math.min(index + 1, lastIndex)));
     marks.dropBefore(marks.ceiling(index + 1));
-    while (recentFirst <= Math.min(index, lastIndex)) {
-      forgetOldestRecent();
+    while (recent.first() <= Math.min(index, lastIndex)) {
+      recent.dropFirst();
     }
   }
 
-  private void forgetOldestRecent() {
-    recentBytes -= recent.removeFirst().size();
-    recentFirst++;
-  }
 }

@@ -5,11 +5,11 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 
-/// The newest entries of the log, in memory: a queue that can also be cut at its tail and read
-/// anywhere.
+/// Consecutive log entries in memory: a ring buffer with random access that can be trimmed at both
+/// ends.
 ///
-/// Invariant: holds exactly the indices from `first` until before `first + count`.
-final class EntryRing {
+/// Invariant: it holds exactly the indices in `[first, first + count)`.
+public final class EntryRing {
   private static final int INITIAL_CAPACITY = 64;
 
   /// The length is a power of two, so that a mask finds an index's slot.
@@ -19,11 +19,11 @@ final class EntryRing {
   private int count;
   private long bytes;
 
-  EntryRing(long first) {
+  public EntryRing(long first) {
     this.first = first;
   }
 
-  long first() {
+  public long first() {
     return first;
   }
 
@@ -31,7 +31,7 @@ final class EntryRing {
     return first + count - 1;
   }
 
-  long bytes() {
+  public long bytes() {
     return bytes;
   }
 
@@ -40,7 +40,7 @@ final class EntryRing {
     return slots[slot(index)];
   }
 
-  void add(Entry entry) {
+  public void add(Entry entry) {
     Invariant.check(
         entry.index() == last() + 1, "entries follow each other", entry.index(), last());
     if (count == slots.length) {
@@ -60,7 +60,7 @@ final class EntryRing {
   }
 
   /// Forgets the entries from this index on.
-  void cutFrom(long index) {
+  public void cutFrom(long index) {
     while (count > 0 && last() >= index) {
       bytes -= clear(last());
       count--;
@@ -68,14 +68,14 @@ final class EntryRing {
   }
 
   /// Forgets the first entry.
-  void dropFirst() {
+  public void dropFirst() {
     bytes -= clear(first);
     first++;
     count--;
   }
 
   /// Forgets everything and goes on at another index.
-  void restart(long newFirst) {
+  public void restart(long newFirst) {
     Arrays.fill(slots, null);
     first = newFirst;
     count = 0;
@@ -83,7 +83,7 @@ final class EntryRing {
   }
 
   /// Entries from `from` until before `until`, at least one, and no more than `maxBytes` beyond it.
-  List<Entry> slice(long from, long until, long maxBytes) {
+  public List<Entry> slice(long from, long until, long maxBytes) {
     long end = from;
     long size = 0;
     while (end < until) {
