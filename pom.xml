@@ -19,6 +19,7 @@
     <module>node/net</module>
     <module>node/runtime</module>
     <module>node/storage</module>
+    <module>node/backup</module>
     <module>node/proxy</module>
     <module>node/sim</module>
     <module>node/server</module>
@@ -286,6 +287,11 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>node-storage</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>node-backup</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -15,7 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>io.kvorum</groupId>
-      <artifactId>node-core</artifactId>
+      <artifactId>node-backup</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kvorum</groupId>

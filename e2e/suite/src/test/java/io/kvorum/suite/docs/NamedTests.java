@@ -17,7 +17,7 @@ final class NamedTests {
           "node/core",
           "node/server",
           "node/runtime",
-          "node/storage",
+          "node/storage", "node/backup",
           "node/proxy",
           "node/sim",
           "node/ctl",

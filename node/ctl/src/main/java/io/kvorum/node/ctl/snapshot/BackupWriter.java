@@ -1,5 +1,8 @@
 package io.kvorum.node.ctl.snapshot;
 
+import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.backup.etcd.DamagedBackupException;
+
 import com.google.protobuf.ByteString;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.ExitStatus;
@@ -29,8 +32,8 @@ final class BackupWriter implements AutoCloseable {
   private final Path file;
   private final Path part;
   private final FileChannel channel;
-  private final MessageDigest digest = BackupReader.sha256();
-  private final byte[] tail = new byte[BackupReader.HASH_BYTES];
+  private final MessageDigest digest = BackupFile.sha256();
+  private final byte[] tail = new byte[BackupFile.HASH_BYTES];
   private long bytes;
 
   BackupWriter(Path file) throws CtlFailure, IOException {
@@ -67,13 +70,14 @@ final class BackupWriter implements AutoCloseable {
   }
 
   void finish() throws CtlFailure, IOException {
-    if (bytes % BackupReader.UNIT_BYTES != BackupReader.HASH_BYTES) {
+    if (!BackupFile.endsWithHash(bytes)) {
       throw CtlFailure.of(
           ExitStatus.INTERRUPTED, "sha256 checksum not found [bytes: %d]".formatted(bytes));
     }
-    byte[] found = digest.digest();
-    if (!Arrays.equals(found, tail)) {
-      throw CtlFailure.of(ExitStatus.INTERRUPTED, BackupReader.mismatch(tail, found));
+    try {
+      BackupFile.requireEqual(tail, digest.digest());
+    } catch (DamagedBackupException e) {
+      throw CtlFailure.of(ExitStatus.INTERRUPTED, String.valueOf(e.getMessage()));
     }
     channel.force(true);
     channel.close();

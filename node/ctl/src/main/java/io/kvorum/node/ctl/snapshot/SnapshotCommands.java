@@ -1,8 +1,14 @@
 package io.kvorum.node.ctl.snapshot;
 
-import io.kvorum.node.core.bolt.BoltEntries;
-import io.kvorum.node.core.bolt.BoltFile;
-import io.kvorum.node.core.bolt.DamagedBoltException;
+import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.backup.etcd.BackupContents;
+import io.kvorum.node.backup.etcd.DamagedBackupException;
+
+import io.kvorum.node.backup.etcd.BackupHash;
+
+import io.kvorum.node.backup.bolt.BoltEntries;
+import io.kvorum.node.backup.bolt.BoltFile;
+import io.kvorum.node.backup.bolt.DamagedBoltException;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.client.ClientEndpoint;
 import io.kvorum.node.ctl.command.Invocation;
@@ -24,7 +30,6 @@ import java.util.zip.CRC32C;
 /// snapshot save, status and restore: backups in etcd's format, ours or etcd's own.
 public final class SnapshotCommands {
 
-  private static final String KEYS = "key";
 
   public static final Subcommand SAVE =
       new Subcommand(
@@ -103,7 +108,7 @@ public final class SnapshotCommands {
     if (invocation.arguments().size() != 1) {
       throw CtlFailure.badArguments("snapshot status requires exactly one argument");
     }
-    read(invocation, SnapshotCommands::status);
+    read(invocation, SnapshotCommands::summary);
   }
 
   private static void hash(Invocation invocation) throws CtlFailure, IOException {
@@ -111,7 +116,7 @@ public final class SnapshotCommands {
       throw CtlFailure.badArguments("hashkv requires exactly one argument");
     }
     long revision = invocation.flags().number("rev");
-    read(invocation, file -> BackupHash.of(file, revision));
+    read(invocation, file -> hashUpTo(file, revision));
   }
 
   /// What is to be known of a saved file.
@@ -127,34 +132,35 @@ public final class SnapshotCommands {
     if (!Files.exists(path)) {
       throw CtlFailure.error("stat " + name + ": no such file or directory");
     }
-    try (BackupReader file = BackupReader.open(path)) {
-      file.checkHash();
+    try (BackupFile file = BackupFile.open(path)) {
+      if (file.hasHash()) {
+        file.requireHash();
+      }
       invocation.print(question.about(BoltFile.open(file)));
+    } catch (DamagedBackupException e) {
+      throw CtlFailure.error(String.valueOf(e.getMessage()));
     } catch (DamagedBoltException e) {
       throw CtlFailure.error(name + ": " + e.getMessage());
     }
   }
 
-  /// Walks everything, so that damage shows. The hash covers the buckets' names and all they hold,
-  /// in order; the keys counted are those of all buckets, as etcdctl does.
-  private static Printout.DatabaseStatus status(BoltFile file) {
-    var hash = new CRC32C();
-    long keys = 0;
-    long revision = 0;
-    for (String bucket : file.buckets()) {
-      hash.update(bucket.getBytes(StandardCharsets.UTF_8));
-      try (BoltEntries entries = file.entries(bucket)) {
-        while (entries.next()) {
-          hash.update(entries.key());
-          hash.update(entries.value());
-          keys++;
-          if (bucket.equals(KEYS) && entries.key().length >= Long.BYTES) {
-            revision = ByteBuffer.wrap(entries.key()).getLong();
-          }
-        }
-      }
+
+  /// Hashes a database up to a revision; 0 is the newest.
+  private static Printout hashUpTo(BoltFile file, long revision) throws CtlFailure {
+    var backup = new BackupHash(file);
+    if (revision > backup.revision()) {
+      throw CtlFailure.error("mvcc: required revision is a future revision");
     }
-    return new Printout.DatabaseStatus(hash.getValue(), revision, keys, file.usedBytes());
+    if (revision > 0 && revision < backup.compactRevision()) {
+      throw CtlFailure.error("mvcc: required revision has been compacted");
+    }
+    long upTo = revision == 0 ? backup.revision() : revision;
+    return new Printout.BackupHash(backup.hash(upTo), upTo, backup.compactRevision());
+  }
+
+  private static Printout summary(BoltFile file) {
+    BackupContents.Summary summary = new BackupContents(file).summary();
+    return new Printout.DatabaseStatus(summary.hash(), summary.revision(), summary.keys(), summary.sizeBytes());
   }
 
   private static void restore(Invocation invocation) throws CtlFailure, IOException {

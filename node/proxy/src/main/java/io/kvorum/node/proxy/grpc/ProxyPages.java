@@ -21,7 +21,7 @@ import io.kvorum.node.runtime.config.ProxyConfig;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
-import io.kvorum.node.runtime.http.JsonText;
+import io.kvorum.node.core.json.JsonText;
 import io.kvorum.node.runtime.metrics.MetricsText;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

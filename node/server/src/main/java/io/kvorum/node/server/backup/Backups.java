@@ -1,10 +1,15 @@
 package io.kvorum.node.server.backup;
 
+import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.server.api.DowngradeJob;
+
+import io.kvorum.node.backup.etcd.EtcdBuckets;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.kvorum.node.core.bolt.BoltImage;
+import io.kvorum.node.backup.bolt.BoltImage;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.SnapshotResponse;
 import io.kvorum.node.server.snapshot.StateHolder;
@@ -72,7 +77,8 @@ public final class Backups {
   private void run(ReadView view, ServerCallStreamObserver<SnapshotResponse> call, Semaphore wakeUp) {
     try (view) {
       long began = System.nanoTime();
-      var buckets = new EtcdBuckets(view, StateHolder.cluster(view), apiVersion).all();
+      String downgrade = DowngradeJob.target(view).orElse("");
+      var buckets = new EtcdBuckets(view, StateHolder.cluster(view), apiVersion, downgrade).all();
       BoltImage image = BoltImage.layOut(buckets);
       LOG.info("sends a backup of {} bytes at revision {}", image.sizeBytes(), view.revision());
       var stream = new Stream(call, wakeUp, image.sizeBytes());
@@ -108,7 +114,7 @@ public final class Backups {
   private final class Stream {
     private final ServerCallStreamObserver<SnapshotResponse> call;
     private final Semaphore wakeUp;
-    private final MessageDigest hash = sha256();
+    private final MessageDigest hash = BackupFile.sha256();
     private long remaining;
     private ByteString waiting = ByteString.EMPTY;
 
@@ -169,11 +175,4 @@ public final class Backups {
     }
   }
 
-  static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
-  }
 }

@@ -1,8 +1,14 @@
 package io.kvorum.node.server.backup;
 
-import io.kvorum.node.core.bolt.BoltEntries;
-import io.kvorum.node.core.bolt.BoltFile;
-import io.kvorum.node.core.bolt.DamagedBoltException;
+import io.kvorum.node.backup.etcd.BackupContents;
+
+import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.backup.etcd.DamagedBackupException;
+import io.kvorum.node.backup.etcd.EtcdBuckets;
+
+import io.kvorum.node.backup.bolt.BoltEntries;
+import io.kvorum.node.backup.bolt.BoltFile;
+import io.kvorum.node.backup.bolt.DamagedBoltException;
 import io.kvorum.node.core.kv.apply.HistoryImport;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.store.KvStore;
@@ -66,7 +72,7 @@ public final class Restore {
       if (!options.skipHashCheck()) {
         file.requireHash();
       }
-      return restore(BoltFile.open(file));
+      return restore(new BackupContents(BoltFile.open(file)));
     } catch (DamagedBackupException | DamagedBoltException damage) {
       throw new StartFailure(ExitCode.FATAL, options.backup() + ": " + damage.getMessage(), damage);
     } catch (IOException e) {
@@ -98,10 +104,8 @@ public final class Restore {
     }
   }
 
-  private Restored restore(BoltFile file) {
-    if (!file.buckets().contains(EtcdBuckets.KEY)) {
-      throw new DamagedBackupException("there are no keys in it: this is no backup of a store");
-    }
+  private Restored restore(BackupContents file) {
+    file.requireKeys();
     try (DataDirectory directory =
         DataDirectory.open(options.dataDirectory(), options.logDirectory())) {
       MemberConfig.Folders folders = directory.folders();
@@ -120,23 +124,13 @@ public final class Restore {
     }
   }
 
-  private static byte @Nullable [] row(BoltFile file, String bucket, String key) {
-    try (BoltEntries rows = file.entries(bucket)) {
-      while (rows.next()) {
-        if (Arrays.equals(rows.key(), EtcdBuckets.utf8(key))) {
-          return rows.value();
-        }
-      }
-    }
-    return null;
-  }
 
-  private Restored fill(BoltFile file, KvStore store) {
+  private Restored fill(BackupContents file, KvStore store) {
     var filling = new HistoryImport(store);
-    long skippedTo = addChanges(file, filling);
-    Compaction found = compaction(file);
-    List<Lease> leases = leases(file);
-    addAccounts(file, filling);
+    long skippedTo = file.addChanges(filling);
+    BackupContents.Compaction found = file.compaction();
+    List<Lease> leases = file.leases().stream().map(this::withGrace).toList();
+    file.addAccounts(filling);
     long keys = filling.keys();
     long revision = Math.max(Math.max(filling.revision(), skippedTo), found.scheduled());
     long bumped = Math.addExact(revision, options.bumpRevision());
@@ -145,72 +139,12 @@ public final class Restore {
     return new Restored(keys, leases.size(), bumped, compactRevision);
   }
 
-  /// Adds the changes.
-  ///
-  /// @return the highest revision that only an empty row holds, see `EtcdBuckets`
-  private static long addChanges(BoltFile file, HistoryImport filling) {
-    long skippedTo = 1;
-    try (BoltEntries rows = file.entries(EtcdBuckets.KEY)) {
-      while (rows.next()) {
-        if (rows.value().length == 0) {
-          skippedTo = EtcdRows.main(rows.key());
-        } else {
-          filling.add(EtcdRows.change(rows.key(), rows.value()));
-        }
-      }
-    }
-    return skippedTo;
-  }
 
-  private static void addAccounts(BoltFile file, HistoryImport filling) {
-    byte[] enabled = row(file, EtcdBuckets.AUTH, EtcdBuckets.AUTH_ENABLED);
-    byte[] stored = row(file, EtcdBuckets.AUTH, EtcdBuckets.AUTH_REVISION);
-    if (stored != null && stored.length != Long.BYTES) {
-      throw new DamagedBackupException("an auth revision of %d bytes".formatted(stored.length));
-    }
-    long revision = stored == null ? 1 : Math.max(1, ByteBuffer.wrap(stored).getLong());
-    filling.addAccounts(
-        enabled != null && Arrays.equals(enabled, EtcdBuckets.ON),
-        revision,
-        values(file, EtcdBuckets.AUTH_USERS).stream()
-            .map(value -> AccountRows.user(value, revision))
-            .toList(),
-        values(file, EtcdBuckets.AUTH_ROLES).stream().map(AccountRows::role).toList());
-  }
 
-  private static List<byte[]> values(BoltFile file, String bucket) {
-    var values = new ArrayList<byte[]>();
-    try (BoltEntries rows = file.entries(bucket)) {
-      while (rows.next()) {
-        values.add(rows.value());
-      }
-    }
-    return values;
-  }
 
-  /// How far compaction had come; -1: no such thing.
-  private record Compaction(long scheduled, long finished) {}
 
-  private static Compaction compaction(BoltFile file) {
-    long finished = revision(file, EtcdBuckets.FINISHED_COMPACTION);
-    long scheduled = revision(file, EtcdBuckets.SCHEDULED_COMPACTION);
-    return new Compaction(Math.max(scheduled, finished), finished);
-  }
 
-  private static long revision(BoltFile file, String name) {
-    byte[] found = row(file, EtcdBuckets.META, name);
-    return found == null ? -1 : EtcdRows.main(found);
-  }
 
-  private List<Lease> leases(BoltFile file) {
-    var leases = new ArrayList<Lease>();
-    try (BoltEntries rows = file.entries(EtcdBuckets.LEASE)) {
-      while (rows.next()) {
-        leases.add(withGrace(EtcdRows.lease(rows.value())));
-      }
-    }
-    return leases;
-  }
 
   private Lease withGrace(Lease lease) {
     return lease.effectiveSeconds() >= options.leaseGraceSeconds()

@@ -1,5 +1,5 @@
-/// Backups in etcd's format: the state as a bbolt file, streamed to clients and read back into a
-/// new data directory.
+/// Sends backups to clients, and restores one into a new data directory. The file format is in the
+/// module `node/backup`.
 @NullMarked
 package io.kvorum.node.server.backup;
 

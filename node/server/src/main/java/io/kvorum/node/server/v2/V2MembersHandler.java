@@ -14,7 +14,7 @@ import io.kvorum.node.proto.etcd.MemberUpdateRequest;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpReply;
-import io.kvorum.node.runtime.http.JsonText;
+import io.kvorum.node.core.json.JsonText;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClusterService;

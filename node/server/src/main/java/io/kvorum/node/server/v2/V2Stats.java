@@ -1,6 +1,6 @@
 package io.kvorum.node.server.v2;
 
-import io.kvorum.node.runtime.http.JsonText;
+import io.kvorum.node.core.json.JsonText;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.status.DurationHistogram;
 import io.kvorum.node.server.status.PeerCounters;

@@ -1,0 +1,145 @@
+package io.kvorum.node.backup.etcd;
+
+import java.nio.charset.StandardCharsets;
+import java.util.zip.CRC32C;
+
+
+import io.kvorum.node.backup.bolt.BoltEntries;
+import io.kvorum.node.backup.bolt.BoltFile;
+import io.kvorum.node.backup.bolt.DamagedBoltException;
+import io.kvorum.node.core.kv.apply.HistoryImport;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.log.LogIdentity;
+import io.kvorum.node.core.log.LogOptions;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Reads the keys, accounts and leases of a backup.
+public final class BackupContents {
+
+  private final BoltFile file;
+
+  /// What `snapshot status` prints.
+  public record Summary(long hash, long revision, long keys, long sizeBytes) {}
+
+  public BackupContents(BoltFile file) {
+    this.file = file;
+  }
+
+  /// Fails if the database is not one of etcd.
+  public void requireKeys() {
+    if (!file.buckets().contains(EtcdBuckets.KEY)) {
+      throw new DamagedBackupException("there are no keys in it: this is no backup of a store");
+    }
+  }
+
+  /// Reads every row, so that damage shows. The hash covers the buckets' names and all they hold,
+  /// in order; the keys counted are those of all buckets, as etcdctl does.
+  public Summary summary() {
+    var hash = new CRC32C();
+    long keys = 0;
+    long revision = 0;
+    for (String bucket : file.buckets()) {
+      hash.update(bucket.getBytes(StandardCharsets.UTF_8));
+      try (BoltEntries entries = file.entries(bucket)) {
+        while (entries.next()) {
+          hash.update(entries.key());
+          hash.update(entries.value());
+          keys++;
+          if (bucket.equals(EtcdBuckets.KEY) && entries.key().length >= Long.BYTES) {
+            revision = ByteBuffer.wrap(entries.key()).getLong();
+          }
+        }
+      }
+    }
+    return new Summary(hash.getValue(), revision, keys, file.usedBytes());
+  }
+
+  /// Adds the changes.
+  ///
+  /// @return the highest revision that only an empty row holds, see [ChangeRows]
+  public long addChanges(HistoryImport target) {
+    long skippedTo = 1;
+    try (BoltEntries rows = file.entries(EtcdBuckets.KEY)) {
+      while (rows.next()) {
+        if (rows.value().length == 0) {
+          skippedTo = EtcdRows.main(rows.key());
+        } else {
+          target.add(EtcdRows.change(rows.key(), rows.value()));
+        }
+      }
+    }
+    return skippedTo;
+  }
+
+  public void addAccounts(HistoryImport target) {
+    byte[] enabled = row(EtcdBuckets.AUTH, EtcdBuckets.AUTH_ENABLED);
+    byte[] stored = row(EtcdBuckets.AUTH, EtcdBuckets.AUTH_REVISION);
+    if (stored != null && stored.length != Long.BYTES) {
+      throw new DamagedBackupException("an auth revision of %d bytes".formatted(stored.length));
+    }
+    long revision = stored == null ? 1 : Math.max(1, ByteBuffer.wrap(stored).getLong());
+    target.addAccounts(
+        enabled != null && Arrays.equals(enabled, EtcdBuckets.ON),
+        revision,
+        values(EtcdBuckets.AUTH_USERS).stream()
+            .map(value -> AccountRows.user(value, revision))
+            .toList(),
+        values(EtcdBuckets.AUTH_ROLES).stream().map(AccountRows::role).toList());
+  }
+
+  /// The scheduled and the finished compact revision; -1 if there is none.
+  public record Compaction(long scheduled, long finished) {}
+
+  public Compaction compaction() {
+    long finished = revision(EtcdBuckets.FINISHED_COMPACTION);
+    long scheduled = revision(EtcdBuckets.SCHEDULED_COMPACTION);
+    return new Compaction(Math.max(scheduled, finished), finished);
+  }
+
+  public List<Lease> leases() {
+    var leases = new ArrayList<Lease>();
+    try (BoltEntries rows = file.entries(EtcdBuckets.LEASE)) {
+      while (rows.next()) {
+        leases.add(EtcdRows.lease(rows.value()));
+      }
+    }
+    return leases;
+  }
+
+  private long revision(String name) {
+    byte[] found = row(EtcdBuckets.META, name);
+    return found == null ? -1 : EtcdRows.main(found);
+  }
+
+  private byte @Nullable [] row(String bucket, String key) {
+    try (BoltEntries rows = file.entries(bucket)) {
+      while (rows.next()) {
+        if (Arrays.equals(rows.key(), EtcdBuckets.utf8(key))) {
+          return rows.value();
+        }
+      }
+    }
+    return null;
+  }
+
+  private List<byte[]> values(String bucket) {
+    var values = new ArrayList<byte[]>();
+    try (BoltEntries rows = file.entries(bucket)) {
+      while (rows.next()) {
+        values.add(rows.value());
+      }
+    }
+    return values;
+  }
+
+}
