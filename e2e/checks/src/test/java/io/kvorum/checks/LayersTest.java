@@ -59,7 +59,8 @@ final class LayersTest {
   void fakes_areUsedOnlyBySimulatorAndBenchmarks() {
     noClasses()
         .that()
-        .resideOutsideOfPackages("io.kvorum.node.core.fakes..", "io.kvorum.node.sim..", "io.kvorum.bench..")
+        .resideOutsideOfPackages(
+            "io.kvorum.node.core.fakes..", "io.kvorum.node.sim..", "io.kvorum.bench..")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.kvorum.node.core.fakes..")

@@ -1,7 +1,7 @@
 package io.kvorum.bench.micro;
 
-import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Command;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;

@@ -1,8 +1,8 @@
 package io.kvorum.bench.micro;
 
+import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.codec.CommandCodec;
 import java.util.Random;
 
 /// The puts that all measurements work on: keys of 8 bytes, values of 256.

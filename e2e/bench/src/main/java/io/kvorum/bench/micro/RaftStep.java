@@ -1,11 +1,11 @@
 package io.kvorum.bench.micro;
 
+import io.kvorum.node.core.fakes.MemoryLog;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.HardState;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
-import io.kvorum.node.core.fakes.MemoryLog;
 import io.kvorum.node.core.raft.Raft;
 import io.kvorum.node.core.raft.RaftConfig;
 import io.kvorum.node.core.raft.Ready;

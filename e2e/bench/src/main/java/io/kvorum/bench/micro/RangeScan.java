@@ -1,8 +1,8 @@
 package io.kvorum.bench.micro;
 
 import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;

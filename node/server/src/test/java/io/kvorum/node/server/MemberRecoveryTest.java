@@ -130,7 +130,8 @@ class MemberRecoveryTest {
       key = cursor.key();
       row = cursor.value();
     }
-    ByteBuffer.wrap(row).putInt(row.length - Long.BYTES - Integer.BYTES, KvStateMachine.MAX_FEATURE_LEVEL + 1);
+    ByteBuffer.wrap(row)
+        .putInt(row.length - Long.BYTES - Integer.BYTES, KvStateMachine.MAX_FEATURE_LEVEL + 1);
     KvStore.Batch batch = store.newBatch();
     batch.put(Space.META, key, row);
     store.write(batch);

@@ -1,14 +1,14 @@
 package io.kvorum.node.sim;
 
 import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Compare;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.EntryType;

@@ -1,8 +1,8 @@
 package io.kvorum.node.sim;
 
 import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.lease.LeaseSettings;
 import io.kvorum.node.core.lease.Lessor;
@@ -107,7 +107,8 @@ final class LeaseClients {
     propose(life, new Command.LeaseGrant(lease.id, seconds), 0, new Grant(lease.id));
   }
 
-  private static long propose(SimulatedProcess life, Command command, long onlyInTerm, Caller caller) {
+  private static long propose(
+      SimulatedProcess life, Command command, long onlyInTerm, Caller caller) {
     long id = life.ids.next();
     life.accept(new Request.Proposal(id, CommandCodec.encode(id, command), onlyInTerm, caller));
     return id;

@@ -39,7 +39,10 @@ public final class Main {
 
   private static String usage() {
     List<String> bugs =
-        List.of(PlantedBug.values()).stream().filter(bug -> bug != PlantedBug.NONE).map(PlantedBug::name).toList();
+        List.of(PlantedBug.values()).stream()
+            .filter(bug -> bug != PlantedBug.NONE)
+            .map(PlantedBug::name)
+            .toList();
     return """
     Usage: ./kvorum sim [--seeds N] [--seconds S] [--from SEED] [--seed SEED] [--bug NAME]
 

@@ -4,8 +4,8 @@ package io.kvorum.node.sim;
 public enum PlantedBug {
   /// The driver as it should be.
   NONE,
-  /// The replica is told that a write is durable when it has only been asked for, so votes, accepted
-  /// entries and acknowledgements are ahead of the disk.
+  /// The replica is told that a write is durable when it has only been asked for, so votes,
+  /// accepted entries and acknowledgements are ahead of the disk.
   ACKNOWLEDGES_BEFORE_SYNC,
   /// Votes are not written.
   FORGETS_VOTE,

@@ -41,7 +41,8 @@ final class Shrinker {
     while (from < smallest.plan().steps().size() && runs < MAX_RUNS) {
       List<PlanStep> fewer = new ArrayList<>(smallest.plan().steps());
       fewer.subList(from, Math.min(from + chunk, fewer.size())).clear();
-      PropertyViolation tried = attempt(smallest, smallest.plan().with(smallest.plan().climate(), fewer));
+      PropertyViolation tried =
+          attempt(smallest, smallest.plan().with(smallest.plan().climate(), fewer));
       if (tried == smallest) {
         from += chunk;
       } else {

@@ -1,18 +1,18 @@
 package io.kvorum.node.sim;
 
+import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
-import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.Snapshot;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.AppliedReport;
-import io.kvorum.node.core.replica.EntryApplier;
 import io.kvorum.node.core.replica.ApplyWork;
 import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.EntryApplier;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

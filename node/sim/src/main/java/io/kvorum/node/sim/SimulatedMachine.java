@@ -1,11 +1,11 @@
 package io.kvorum.node.sim;
 
+import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.fakes.SimulatedDisk;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
-import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.log.DamagedLogException;
 import io.kvorum.node.core.log.DiskFailedException;
-import io.kvorum.node.core.fakes.SimulatedDisk;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.MemberRecord;

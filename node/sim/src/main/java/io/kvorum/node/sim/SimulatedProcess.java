@@ -1,17 +1,17 @@
 package io.kvorum.node.sim;
 
-import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
-import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.NamedRecord;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.core.lease.TickGaps;
-import io.kvorum.node.core.log.LogAlignment;
 import io.kvorum.node.core.log.Log;
+import io.kvorum.node.core.log.LogAlignment;
 import io.kvorum.node.core.log.LogIdentity;
 import io.kvorum.node.core.log.LogOptions;
 import io.kvorum.node.core.raft.HardState;
@@ -31,8 +31,8 @@ import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.LogWork;
 import io.kvorum.node.core.replica.MemberRecord;
-import io.kvorum.node.core.replica.PeerSender;
 import io.kvorum.node.core.replica.PeerMessage;
+import io.kvorum.node.core.replica.PeerSender;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.core.replica.ReplicaEvents;
 import io.kvorum.node.core.replica.Request;
@@ -307,7 +307,8 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   }
 
   private void proposeForLessor(Command command, long term) {
-    if (command instanceof Command.LeaseCheckpoint && world.bug == PlantedBug.LOSES_LEASE_CHECKPOINT) {
+    if (command instanceof Command.LeaseCheckpoint
+        && world.bug == PlantedBug.LOSES_LEASE_CHECKPOINT) {
       return;
     }
     long id = ids.next();

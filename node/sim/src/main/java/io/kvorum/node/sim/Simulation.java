@@ -1,9 +1,9 @@
 package io.kvorum.node.sim;
 
 import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
 import io.kvorum.node.core.raft.RaftConfig;
@@ -115,14 +115,17 @@ public final class Simulation {
   /// A cluster in which links flap all the time, but never so that a majority would miss more than
   /// one heartbeat: nobody must unseat its leader.
   static void runFlapping(long seed) {
-    var simulation = new Simulation(new SimulationPlan(seed, FaultProfile.fair(5), List.of()), PlantedBug.NONE);
+    var simulation =
+        new Simulation(new SimulationPlan(seed, FaultProfile.fair(5), List.of()), PlantedBug.NONE);
     var _ = simulation.explain(simulation::flapAllTheTime);
   }
 
   /// A cluster whose leader's process dies, so that everybody's connection to it breaks: another
   /// must lead within so many ticks.
   static void runLeaderDeath(long seed, int members, int maxTicks) {
-    var simulation = new Simulation(new SimulationPlan(seed, FaultProfile.fair(members), List.of()), PlantedBug.NONE);
+    var simulation =
+        new Simulation(
+            new SimulationPlan(seed, FaultProfile.fair(members), List.of()), PlantedBug.NONE);
     var _ = simulation.explain(() -> simulation.killLeader(maxTicks));
   }
 
@@ -254,7 +257,8 @@ public final class Simulation {
   private void carryOut(PlanStep step) {
     long value = step.number() + 1L;
     switch (step.act()) {
-      case PlanStep.Put(int member, int key) -> through(member, life -> clients.put(life, key, value));
+      case PlanStep.Put(int member, int key) ->
+          through(member, life -> clients.put(life, key, value));
       case PlanStep.Get(int member, int key) -> through(member, life -> clients.get(life, key));
       case PlanStep.CompareAndSet(int member, int key) ->
           through(member, life -> clients.compareAndSet(life, key, value));
@@ -265,7 +269,8 @@ public final class Simulation {
               member,
               life ->
                   life.accept(
-                      Request.Proposal.of(life.ids.next(), bytes, new SimulatedProcess.Operator("nonsense"))));
+                      Request.Proposal.of(
+                          life.ids.next(), bytes, new SimulatedProcess.Operator("nonsense"))));
       case PlanStep.GrantLease(int member, int seconds) ->
           through(member, life -> leases.grant(life, step.number(), seconds));
       case PlanStep.RenewLease(int which) -> leases.renew(which);
@@ -331,7 +336,9 @@ public final class Simulation {
     long id = life.ids.next();
     life.accept(
         Request.Proposal.of(
-            id, CommandCodec.encode(id, command), new SimulatedProcess.Operator(command.toString())));
+            id,
+            CommandCodec.encode(id, command),
+            new SimulatedProcess.Operator(command.toString())));
   }
 
   private void addMember(SimulatedProcess life, boolean learner) {
@@ -346,7 +353,8 @@ public final class Simulation {
 
   private void promoteLearner(SimulatedProcess life) {
     Membership members = life.state().cluster().membership();
-    SimulatedProcess leader = lives().stream().filter(SimulatedProcess::isLeader).findFirst().orElse(life);
+    SimulatedProcess leader =
+        lives().stream().filter(SimulatedProcess::isLeader).findFirst().orElse(life);
     if (!members.learners().isEmpty()) {
       change(leader, new MembershipRequest.Promote(members.learners().getFirst()));
     }
@@ -369,7 +377,9 @@ public final class Simulation {
   void transferTo(MemberId target) {
     for (SimulatedProcess life : lives()) {
       if (life.isLeader() && life.machine.isActing()) {
-        life.accept(new Request.MoveLeadership(target, new SimulatedProcess.Operator("transfer to " + target)));
+        life.accept(
+            new Request.MoveLeadership(
+                target, new SimulatedProcess.Operator("transfer to " + target)));
       }
     }
   }
@@ -451,7 +461,8 @@ public final class Simulation {
   private void flapAllTheTime() {
     SimulatedProcess leader = electFirst();
     long term = leader.status().leadership().term();
-    List<SimulatedMachine> others = machines.stream().filter(machine -> machine != leader.machine).toList();
+    List<SimulatedMachine> others =
+        machines.stream().filter(machine -> machine != leader.machine).toList();
     for (int tick = 0; tick < 300; tick++) {
       for (int i = 0; i < others.size(); i++) {
         boolean mayBeLong = i < 2;
@@ -474,7 +485,8 @@ public final class Simulation {
     schedule.runUntil(schedule.now() + plan.climate().maxDelay());
     lives().forEach(life -> life.disconnected(dead.machine.id));
     pass(maxTicks);
-    Invariant.check(lives().stream().anyMatch(SimulatedProcess::isLeader), "a dead leader is replaced soon");
+    Invariant.check(
+        lives().stream().anyMatch(SimulatedProcess::isLeader), "a dead leader is replaced soon");
   }
 
   /// Who is what at the moment, a line for each.

@@ -44,7 +44,9 @@ record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
       }
       if (random.nextDouble() < grants) {
         int seconds = random.nextInt(4) == 0 ? LeaseClients.LONG_SECONDS : random.nextInt(3, 8);
-        merged.add(new PlanStep(number++, tick, new PlanStep.GrantLease(random.nextInt(1 << 10), seconds)));
+        merged.add(
+            new PlanStep(
+                number++, tick, new PlanStep.GrantLease(random.nextInt(1 << 10), seconds)));
       }
       if (random.nextDouble() < renewals) {
         merged.add(new PlanStep(number++, tick, new PlanStep.RenewLease(random.nextInt(1 << 10))));
@@ -54,10 +56,12 @@ record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
   }
 
   /// At most one, and only where the others can go on without that member.
-  private static void maybeAddBitFlip(List<PlanStep> steps, FaultProfile climate, RandomGenerator random) {
+  private static void maybeAddBitFlip(
+      List<PlanStep> steps, FaultProfile climate, RandomGenerator random) {
     if (climate.members() >= 3 && random.nextInt(3) == 0) {
       int tick = random.nextInt(climate.ticks());
-      var flip = new PlanStep.BitFlip(random.nextInt(climate.members()), random.nextInt(1 << 20), TICK);
+      var flip =
+          new PlanStep.BitFlip(random.nextInt(climate.members()), random.nextInt(1 << 20), TICK);
       int place = 0;
       while (place < steps.size() && steps.get(place).tick() <= tick) {
         place++;
@@ -151,7 +155,8 @@ record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
 
     private PlanStep.Act background() {
       PlanStep.Background.Kind[] kinds = PlanStep.Background.Kind.values();
-      return new PlanStep.Background(member(), kinds[random.nextInt(kinds.length)], random.nextInt(8));
+      return new PlanStep.Background(
+          member(), kinds[random.nextInt(kinds.length)], random.nextInt(8));
     }
 
     private void drawOperators() {
@@ -176,7 +181,8 @@ record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
       maybe(
           powerLossDuring,
           () -> new PlanStep.PowerLossDuring(member(), random.nextInt(12), duration(60)));
-      maybe(diskFailure, () -> new PlanStep.DiskFailure(member(), random.nextInt(12), duration(60)));
+      maybe(
+          diskFailure, () -> new PlanStep.DiskFailure(member(), random.nextInt(12), duration(60)));
       maybe(diskFull, () -> new PlanStep.DiskFull(member(), duration(60)));
       maybe(stall, () -> new PlanStep.DiskStall(member(), duration(40)));
       maybe(pause, () -> new PlanStep.Pause(member(), duration(30)));

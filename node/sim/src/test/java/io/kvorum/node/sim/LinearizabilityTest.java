@@ -47,7 +47,8 @@ class LinearizabilityTest {
         .isEqualTo(Verdict.UNEXPLAINED);
     assertThat(
             LinearizabilityChecker.of(
-                List.of(swap(0, 1, DONE, 1, 4), swap(0, 2, new ClientOperation.Result.Seen(1), 2, 3))))
+                List.of(
+                    swap(0, 1, DONE, 1, 4), swap(0, 2, new ClientOperation.Result.Seen(1), 2, 3))))
         .isEqualTo(Verdict.EXPLAINED);
   }
 
@@ -57,7 +58,8 @@ class LinearizabilityTest {
     Seeds.forEach(
         200,
         random -> {
-          assertThat(LinearizabilityChecker.of(registersHistory(random))).isEqualTo(Verdict.EXPLAINED);
+          assertThat(LinearizabilityChecker.of(registersHistory(random)))
+              .isEqualTo(Verdict.EXPLAINED);
         });
   }
 
@@ -76,7 +78,8 @@ class LinearizabilityTest {
   }
 
   private static ClientOperation put(long value, long invoked, long returned) {
-    return ended(new ClientOperation(0, new ClientOperation.Request.Put(value), invoked), DONE, returned);
+    return ended(
+        new ClientOperation(0, new ClientOperation.Request.Put(value), invoked), DONE, returned);
   }
 
   private static ClientOperation get(long value, long invoked, long returned) {
@@ -94,7 +97,8 @@ class LinearizabilityTest {
         returned);
   }
 
-  private static ClientOperation ended(ClientOperation operation, ClientOperation.Result result, long moment) {
+  private static ClientOperation ended(
+      ClientOperation operation, ClientOperation.Result result, long moment) {
     operation.end(result, moment);
     return operation;
   }

@@ -145,7 +145,8 @@ class SimulationTest {
   @Test
   void seed_determinesTheRun() {
     for (int seed = 1; seed <= Effort.choose(3, 10); seed++) {
-      assertThat(Simulation.run(seed, PlantedBug.NONE)).isEqualTo(Simulation.run(seed, PlantedBug.NONE));
+      assertThat(Simulation.run(seed, PlantedBug.NONE))
+          .isEqualTo(Simulation.run(seed, PlantedBug.NONE));
     }
   }
 

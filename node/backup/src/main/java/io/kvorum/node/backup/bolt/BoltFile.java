@@ -56,8 +56,8 @@ public final class BoltFile {
     return file;
   }
 
-  /// The page size is in the first meta page; when that is damaged, the second one is looked
-  /// for behind a page of each possible size.
+  /// The page size is in the first meta page; when that is damaged, the second one is looked for
+  /// behind a page of each possible size.
   private static Meta newest(Source source) {
     List<Meta> found = new ArrayList<>();
     Meta first = meta(source, 0);

@@ -3,10 +3,10 @@ package io.kvorum.node.backup.etcd;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
-import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.core.kv.auth.AuthRole;
 import io.kvorum.node.core.kv.auth.User;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.proto.auth.UserAddOptions;
 
 /// How etcd writes users and roles: the name, and the `authpb` message.

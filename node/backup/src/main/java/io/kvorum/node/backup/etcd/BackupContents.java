@@ -1,26 +1,15 @@
 package io.kvorum.node.backup.etcd;
 
-import java.nio.charset.StandardCharsets;
-import java.util.zip.CRC32C;
-
-
 import io.kvorum.node.backup.bolt.BoltEntries;
 import io.kvorum.node.backup.bolt.BoltFile;
-import io.kvorum.node.backup.bolt.DamagedBoltException;
 import io.kvorum.node.core.kv.apply.HistoryImport;
-import io.kvorum.node.core.kv.apply.KvStateMachine;
-import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.model.Lease;
-import io.kvorum.node.core.log.LogIdentity;
-import io.kvorum.node.core.log.LogOptions;
-import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the keys, accounts and leases of a backup.
@@ -141,5 +130,4 @@ public final class BackupContents {
     }
     return values;
   }
-
 }

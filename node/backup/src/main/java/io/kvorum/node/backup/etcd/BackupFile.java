@@ -1,8 +1,5 @@
 package io.kvorum.node.backup.etcd;
 
-import java.security.NoSuchAlgorithmException;
-
-
 import io.kvorum.node.backup.bolt.BoltFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -10,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
 
@@ -65,7 +63,8 @@ public final class BackupFile implements BoltFile.Source, AutoCloseable {
   public static void requireEqual(byte[] expected, byte[] found) {
     if (!Arrays.equals(expected, found)) {
       throw new DamagedBackupException(
-          "expected sha256 %s, got %s".formatted(HexFormat.of().formatHex(expected), HexFormat.of().formatHex(found)));
+          "expected sha256 %s, got %s"
+              .formatted(HexFormat.of().formatHex(expected), HexFormat.of().formatHex(found)));
     }
   }
 
@@ -87,7 +86,6 @@ public final class BackupFile implements BoltFile.Source, AutoCloseable {
     }
     return digest.digest();
   }
-
 
   @Override
   public long sizeBytes() {

@@ -19,7 +19,6 @@ public final class BackupHash {
 
   private static final byte[] BUCKET = EtcdBuckets.utf8(EtcdBuckets.KEY);
 
-
   private final BoltFile file;
   private final long compactRevision;
   private final long newest;
@@ -41,7 +40,6 @@ public final class BackupHash {
     compactRevision = readCompactRevision(file);
     newest = Math.max(newest(file), Math.max(compactRevision, 1));
   }
-
 
   /// The newest revision in the backup.
   public long revision() {
@@ -122,7 +120,8 @@ public final class BackupHash {
     try (BoltEntries entries = file.entries(EtcdBuckets.META)) {
       while (entries.next()) {
         String name = new String(entries.key(), StandardCharsets.US_ASCII);
-        if (name.equals(EtcdBuckets.SCHEDULED_COMPACTION) || name.equals(EtcdBuckets.FINISHED_COMPACTION)) {
+        if (name.equals(EtcdBuckets.SCHEDULED_COMPACTION)
+            || name.equals(EtcdBuckets.FINISHED_COMPACTION)) {
           found = Math.max(found, Revision.of(entries.value()).main());
         }
       }

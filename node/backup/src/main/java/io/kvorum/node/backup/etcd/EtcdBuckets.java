@@ -1,15 +1,15 @@
 package io.kvorum.node.backup.etcd;
 
 import io.kvorum.node.backup.bolt.BoltBucket;
-import io.kvorum.node.core.kv.model.Alarm;
-import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.json.JsonText;
 import io.kvorum.node.core.kv.auth.AuthRole;
 import io.kvorum.node.core.kv.auth.User;
+import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.MemberRecord;
-import io.kvorum.node.core.json.JsonText;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collection;
@@ -23,7 +23,8 @@ import java.util.stream.Collectors;
 ///
 /// @param apiVersion the etcd release whose layout this is
 /// @param downgradeTarget the version of a running downgrade, or empty
-public record EtcdBuckets(ReadView view, Cluster cluster, String apiVersion, String downgradeTarget) {
+public record EtcdBuckets(
+    ReadView view, Cluster cluster, String apiVersion, String downgradeTarget) {
 
   static final String KEY = "key";
   static final String META = "meta";
@@ -103,7 +104,9 @@ public record EtcdBuckets(ReadView view, Cluster cluster, String apiVersion, Str
     }
     rows.put(
         utf8("downgrade"),
-        utf8("{\"target-version\":\"%s\",\"enabled\":%b}".formatted(downgradeTarget, !downgradeTarget.isEmpty())));
+        utf8(
+            "{\"target-version\":\"%s\",\"enabled\":%b}"
+                .formatted(downgradeTarget, !downgradeTarget.isEmpty())));
     return rows;
   }
 

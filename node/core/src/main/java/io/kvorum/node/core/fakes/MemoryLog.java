@@ -1,13 +1,12 @@
 package io.kvorum.node.core.fakes;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.HardState;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.LogView;
 import io.kvorum.node.core.raft.Ready;
 import io.kvorum.node.core.raft.Snapshot;
-
-import io.kvorum.node.core.invariant.Invariant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -95,7 +94,6 @@ public final class MemoryLog implements LogView {
       synced.write(unsynced.remove());
     }
   }
-
 
   /// Loses all writes that were not synced, but for the first few, which had reached the disk by
   /// chance.

@@ -1,9 +1,8 @@
 package io.kvorum.node.core.fakes;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.SortedTree;
-
-import io.kvorum.node.core.invariant.Invariant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;

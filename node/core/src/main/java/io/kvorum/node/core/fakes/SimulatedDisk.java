@@ -4,7 +4,6 @@ import io.kvorum.node.core.log.DiskFailedException;
 import io.kvorum.node.core.log.DiskFullException;
 import io.kvorum.node.core.log.SegmentFile;
 import io.kvorum.node.core.log.SegmentFiles;
-
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -334,8 +334,8 @@ public final class Lessor {
     return renewed instanceof Renewed.Unknown ? new Renewed.Unsure() : renewed;
   }
 
-  /// Restarts the lease's clock, when a quorum has just confirmed that this member leads, and
-  /// what was committed by then is applied.
+  /// Restarts the lease's clock, when a quorum has just confirmed that this member leads, and what
+  /// was committed by then is applied.
   public Renewed renewConfirmed(long id, long nowNanos) {
     long term = leadingTerm;
     if (term == 0) {

@@ -538,7 +538,8 @@ public final class Log implements LogView, AutoCloseable {
 
   private void checkUsable() {
     if (failure != null) {
-      throw new DiskFailedException("use", files.path(), "an earlier disk operation failed", failure);
+      throw new DiskFailedException(
+          "use", files.path(), "an earlier disk operation failed", failure);
     }
   }
 

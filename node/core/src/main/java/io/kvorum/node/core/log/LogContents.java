@@ -1,12 +1,10 @@
 package io.kvorum.node.core.log;
 
-import io.kvorum.node.core.raft.EntryRing;
-
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.raft.Entry;
+import io.kvorum.node.core.raft.EntryRing;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.LogView;
-import java.util.ArrayList;
 import java.util.List;
 
 /// The in-memory index of the log: its first and last position, the terms, where entries are on
@@ -36,7 +34,6 @@ final class LogContents {
 
   /// The newest entries. Invariant: start.index < recent.first, and they end at `lastIndex`.
   private final EntryRing recent = new EntryRing(1);
-
 
   LogContents(LogPosition start, long recentBytesLimit) {
     this.recentBytesLimit = recentBytesLimit;
@@ -164,5 +161,4 @@ final class LogContents {
       recent.dropFirst();
     }
   }
-
 }

@@ -122,7 +122,9 @@ final class Recovery {
     }
     if (found.lowerKey(previous) != null) {
       throw new DamagedLogException(
-          files.path() + "/" + Segment.name(previous), 0, "the segment is missing between two others");
+          files.path() + "/" + Segment.name(previous),
+          0,
+          "the segment is missing between two others");
     }
     return null;
   }

@@ -9,8 +9,8 @@ final class Segment {
   final long number;
   final SegmentFile file;
 
-  /// The first entry that is in this segment or would, were it not replaced in a later one. Up
-  /// to the first entry of the next segment, all that is needed of the log lies here or behind.
+  /// The first entry that is in this segment or would, were it not replaced in a later one. Up to
+  /// the first entry of the next segment, all that is needed of the log lies here or behind.
   long firstIndex;
 
   /// How many readers are at work on the file; it is not reused before they are done.

@@ -33,7 +33,8 @@ final class SparePool {
       }
     }
     if (!ready.isEmpty()) {
-      // The process that recycled them may have ended before their names were durable. A segment's header
+      // The process that recycled them may have ended before their names were durable. A segment's
+      // header
       // written into a file that bears the name of another again would be damage.
       files.syncDirectory();
     }

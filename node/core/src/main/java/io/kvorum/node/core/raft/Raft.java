@@ -336,8 +336,8 @@ public final class Raft {
 
   /// Asks for an index to read at; a follower asks its leader.
   ///
-  /// @param contextId never used before by this member, nor by an earlier process of it: a late reply
-  ///   would answer it with too low an index
+  /// @param contextId never used before by this member, nor by an earlier process of it: a late
+  ///   reply would answer it with too low an index
   public ReadIndexOutcome readIndex(long contextId) {
     return switch (role) {
       case Leader leader -> leader.readIndex(contextId);

@@ -1,8 +1,8 @@
 package io.kvorum.node.core.replica;
 
+import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.NamedRecord;
 import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.model.RecordNames;
@@ -182,7 +182,8 @@ public record Cluster(
   public List<RecordChange> records() {
     var changes = new ArrayList<RecordChange>();
     members.values().forEach(member -> changes.add(record(member)));
-    removed.forEach(id -> changes.add(new RecordChange(name(RecordNames.REMOVED, id), Bytes.EMPTY)));
+    removed.forEach(
+        id -> changes.add(new RecordChange(name(RecordNames.REMOVED, id), Bytes.EMPTY)));
     return changes;
   }
 

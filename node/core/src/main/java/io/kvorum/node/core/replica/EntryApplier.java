@@ -2,10 +2,10 @@ package io.kvorum.node.core.replica;
 
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.apply.Applied;
-import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.read.ReadView;

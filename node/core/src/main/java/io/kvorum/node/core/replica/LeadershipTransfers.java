@@ -1,32 +1,10 @@
 package io.kvorum.node.core.replica;
 
-import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.codec.CommandCodec;
-import io.kvorum.node.core.raft.Entry;
-import io.kvorum.node.core.raft.Envelope;
-import io.kvorum.node.core.raft.Leadership;
 import io.kvorum.node.core.raft.MemberId;
-import io.kvorum.node.core.raft.MembershipChange;
-import io.kvorum.node.core.raft.Message;
-import io.kvorum.node.core.raft.ProposeOutcome;
 import io.kvorum.node.core.raft.Raft;
-import io.kvorum.node.core.raft.ReadIndexOutcome;
-import io.kvorum.node.core.raft.ReadState;
-import io.kvorum.node.core.raft.Ready;
-import io.kvorum.node.core.raft.RoleName;
-import io.kvorum.node.core.raft.Snapshot;
-import io.kvorum.node.core.raft.Status;
 import io.kvorum.node.core.raft.TransferOutcome;
-import io.kvorum.node.core.replica.Proposals.Origin;
-import io.kvorum.node.core.replica.Proposals.Waiting;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// Pending MoveLeader requests. Each is answered when its target becomes the leader, or at its
 /// deadline.
@@ -38,7 +16,6 @@ final class LeadershipTransfers {
 
   private record Move(MemberId target, Caller caller, long deadline) {}
 
-
   LeadershipTransfers(Raft raft, Answers answers) {
     this.raft = raft;
     this.answers = answers;
@@ -48,7 +25,8 @@ final class LeadershipTransfers {
     switch (raft.transferLeadership(move.target())) {
       case TransferOutcome.Started _, TransferOutcome.InProgress _ ->
           moves.add(new Move(move.target(), move.caller(), deadline));
-      case TransferOutcome.AlreadyLeader _ -> answers.answer(move.caller(), new Answer.LeadershipMoved());
+      case TransferOutcome.AlreadyLeader _ ->
+          answers.answer(move.caller(), new Answer.LeadershipMoved());
       case TransferOutcome.NotLeader _ -> answers.answer(move.caller(), new Answer.NotLeader());
       case TransferOutcome.NotVoter _ -> answers.answer(move.caller(), new Answer.BadTransferee());
     }

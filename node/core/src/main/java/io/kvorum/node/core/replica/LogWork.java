@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 public sealed interface LogWork {
   /// Makes a Ready durable, then tells [Replica#synced] its number.
   ///
-  /// @param snapshot if not null the log restarts after it, once the apply stage has restored
-  ///   it: a member that dies between finds its state ahead of its log, and that is well-defined
+  /// @param snapshot if not null the log restarts after it, once the apply stage has restored it: a
+  ///   member that dies between finds its state ahead of its log, and that is well-defined
   record Persist(
       long number, @Nullable Snapshot snapshot, @Nullable HardState hardState, List<Entry> entries)
       implements LogWork {}

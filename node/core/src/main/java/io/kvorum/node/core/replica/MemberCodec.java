@@ -125,8 +125,7 @@ final class MemberCodec {
     for (int i = 0; i < count; i++) {
       String text = in.readUTF();
       if (text.indexOf('\0') >= 0) {
-        throw new IllegalArgumentException(
-            "a URL must not contain a zero byte");
+        throw new IllegalArgumentException("a URL must not contain a zero byte");
       }
       texts.add(text);
     }

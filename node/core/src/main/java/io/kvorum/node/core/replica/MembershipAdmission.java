@@ -1,32 +1,9 @@
 package io.kvorum.node.core.replica;
 
-import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.codec.CommandCodec;
-import io.kvorum.node.core.raft.Entry;
-import io.kvorum.node.core.raft.Envelope;
-import io.kvorum.node.core.raft.Leadership;
 import io.kvorum.node.core.raft.MemberId;
-import io.kvorum.node.core.raft.MembershipChange;
-import io.kvorum.node.core.raft.Message;
-import io.kvorum.node.core.raft.ProposeOutcome;
 import io.kvorum.node.core.raft.Raft;
-import io.kvorum.node.core.raft.ReadIndexOutcome;
-import io.kvorum.node.core.raft.ReadState;
-import io.kvorum.node.core.raft.Ready;
-import io.kvorum.node.core.raft.RoleName;
-import io.kvorum.node.core.raft.Snapshot;
 import io.kvorum.node.core.raft.Status;
-import io.kvorum.node.core.raft.TransferOutcome;
-import io.kvorum.node.core.replica.Proposals.Origin;
-import io.kvorum.node.core.replica.Proposals.Waiting;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /// Decides whether a membership request may be proposed. Only a leader promotes, and only a learner
 /// that has caught up. In strict mode the [ReconfigurationRules] apply too.
@@ -54,7 +31,8 @@ final class MembershipAdmission {
         : Optional.empty();
   }
 
-  private Optional<MembershipRefusal> promotionRefusal(MembershipRequest.Promote promote, Cluster cluster) {
+  private Optional<MembershipRefusal> promotionRefusal(
+      MembershipRequest.Promote promote, Cluster cluster) {
     if (!raft.isLeader()) {
       return Optional.of(MembershipRefusal.NOT_LEADER);
     }
@@ -84,5 +62,4 @@ final class MembershipAdmission {
       }
     };
   }
-
 }

@@ -7,7 +7,8 @@ import java.util.List;
 public sealed interface MembershipRequest {
   MemberId member();
 
-  /// Adds a member. Its id is made by the member that takes the request, since it depends on the time.
+  /// Adds a member. Its id is made by the member that takes the request, since it depends on the
+  /// time.
   record Add(MemberId member, List<String> peerUrls, boolean learner) implements MembershipRequest {
     public Add {
       peerUrls = List.copyOf(peerUrls);

@@ -1,23 +1,11 @@
 package io.kvorum.node.core.replica;
 
-import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.codec.CommandCodec;
-import io.kvorum.node.core.raft.Entry;
-import io.kvorum.node.core.raft.Envelope;
 import io.kvorum.node.core.raft.Leadership;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.MembershipChange;
-import io.kvorum.node.core.raft.Message;
 import io.kvorum.node.core.raft.ProposeOutcome;
 import io.kvorum.node.core.raft.Raft;
-import io.kvorum.node.core.raft.ReadIndexOutcome;
-import io.kvorum.node.core.raft.ReadState;
-import io.kvorum.node.core.raft.Ready;
-import io.kvorum.node.core.raft.RoleName;
-import io.kvorum.node.core.raft.Snapshot;
-import io.kvorum.node.core.raft.Status;
-import io.kvorum.node.core.raft.TransferOutcome;
 import io.kvorum.node.core.replica.Proposals.Origin;
 import io.kvorum.node.core.replica.Proposals.Waiting;
 import java.util.ArrayDeque;
@@ -51,7 +39,14 @@ final class ProposalRouter {
   private final ForwardDeduplicator forwards = new ForwardDeduplicator();
   private long forwardSequence;
 
-  ProposalRouter(ReplicaConfig config, Raft raft, Proposals proposals, PeerContacts contacts, PeerSender outbox, Answers answers, long session) {
+  ProposalRouter(
+      ReplicaConfig config,
+      Raft raft,
+      Proposals proposals,
+      PeerContacts contacts,
+      PeerSender outbox,
+      Answers answers,
+      long session) {
     this.config = config;
     this.raft = raft;
     this.proposals = proposals;
@@ -124,8 +119,8 @@ final class ProposalRouter {
     return raft.isLeader() && raft.term() == term;
   }
 
-  /// Refuses a proposal that is bound to a term this member does not lead. A peer needs no reply: it
-  /// notices the new term and resends.
+  /// Refuses a proposal that is bound to a term this member does not lead. A peer needs no reply:
+  /// it notices the new term and resends.
   private void refuseNotLeader(Waiting waiting) {
     Caller caller = proposals.take(waiting.id);
     if (caller != null) {
@@ -206,8 +201,7 @@ final class ProposalRouter {
       if (!commands.isEmpty()) {
         forwardSequence++;
         batch.forEach(waiting -> waiting.proposed(termAt(leader, term), forwardSequence));
-        outbox.send(
-            leader, new PeerMessage.Forward(session, forwardSequence, term, commands));
+        outbox.send(leader, new PeerMessage.Forward(session, forwardSequence, term, commands));
       }
     }
   }
@@ -220,8 +214,7 @@ final class ProposalRouter {
         waiting.proposed(termAt(leader, term), ++forwardSequence);
         outbox.send(
             leader,
-            new PeerMessage.ForwardMembership(
-                session, forwardSequence, term, waiting.data));
+            new PeerMessage.ForwardMembership(session, forwardSequence, term, waiting.data));
       }
     }
   }
@@ -242,7 +235,8 @@ final class ProposalRouter {
               forward.term(),
               CommandCodec.requestId(command),
               command,
-              null, tick));
+              null,
+              tick));
     }
   }
 
@@ -257,12 +251,17 @@ final class ProposalRouter {
             forward.term(),
             asked.requestId(),
             forward.change(),
-            asked.request(), tick));
+            asked.request(),
+            tick));
   }
 
   private Waiting fromPeer(
-      Origin.Peer origin, long term, long id, byte[] data, @Nullable MembershipRequest change, long tick) {
+      Origin.Peer origin,
+      long term,
+      long id,
+      byte[] data,
+      @Nullable MembershipRequest change,
+      long tick) {
     return new Waiting(id, data, change, term, tick, tick + config.requestTicks(), origin);
   }
-
 }

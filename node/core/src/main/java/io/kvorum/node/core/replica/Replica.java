@@ -1,15 +1,14 @@
 package io.kvorum.node.core.replica;
 
 import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.Envelope;
 import io.kvorum.node.core.raft.Leadership;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.MembershipChange;
 import io.kvorum.node.core.raft.Message;
-import io.kvorum.node.core.raft.ProposeOutcome;
 import io.kvorum.node.core.raft.Raft;
 import io.kvorum.node.core.raft.ReadIndexOutcome;
 import io.kvorum.node.core.raft.ReadState;
@@ -22,8 +21,6 @@ import io.kvorum.node.core.replica.Proposals.Origin;
 import io.kvorum.node.core.replica.Proposals.Waiting;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -46,8 +43,6 @@ import org.jspecify.annotations.Nullable;
 public final class Replica {
   /// One advance carries out at most so many Readies, so that new inputs are not kept waiting.
   private static final int MAX_READIES = 16;
-
-
 
   /// How often a leader checks for abandoned snapshot transfers, in election timeouts.
   private static final int SNAPSHOT_CHECK_ELECTIONS = 3;
@@ -101,7 +96,6 @@ public final class Replica {
   /// Whether something during the last advance unblocked requests that it had left waiting.
   private boolean hasPendingWork;
 
-
   /// Messages that wait until a Ready is durable.
   private record Unsent(long number, List<Envelope> messages) {}
 
@@ -139,7 +133,8 @@ public final class Replica {
     this.outbox = ports.outbox();
     this.answers = ports.answers();
     this.events = ports.events();
-    this.router = new ProposalRouter(config, raft, proposals, contacts, outbox, this::answer, ids.next());
+    this.router =
+        new ProposalRouter(config, raft, proposals, contacts, outbox, this::answer, ids.next());
     this.admission = new MembershipAdmission(config, raft, contacts);
     this.transfers = new LeadershipTransfers(raft, this::answer);
     this.removed = cluster.isRemoved(config.self());
@@ -211,10 +206,6 @@ public final class Replica {
     }
   }
 
-
-
-
-
   /// A message of another member has arrived.
   public void receive(MemberId from, PeerMessage message) {
     if (stopped) {
@@ -233,10 +224,6 @@ public final class Replica {
       case PeerMessage.SnapshotFailed _ -> raft.snapshotReport(from, false);
     }
   }
-
-
-
-
 
   private void offered(SnapshotOffer offer) {
     boolean stale = offer.term() < leadership.term();
@@ -353,8 +340,7 @@ public final class Replica {
     expire();
     publish();
     maybeUpgradeVersions();
-    if (raft.isLeader()
-        && tick % ((long) SNAPSHOT_CHECK_ELECTIONS * config.electionTicks()) == 0) {
+    if (raft.isLeader() && tick % ((long) SNAPSHOT_CHECK_ELECTIONS * config.electionTicks()) == 0) {
       giveUpLostSnapshots();
     }
   }
@@ -480,18 +466,6 @@ public final class Replica {
   public boolean hasMore() {
     return !stopped && (hasPendingWork || raft.hasReady());
   }
-
-
-
-
-
-
-
-
-
-
-
-
 
   private void startReadRound() {
     if (!raft.isLeader() && !contacts.isConnected(leadership.leader())) {

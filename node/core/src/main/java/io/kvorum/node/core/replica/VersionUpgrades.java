@@ -1,7 +1,7 @@
 package io.kvorum.node.core.replica;
 
-import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.model.Command;
 import java.util.Comparator;
 import java.util.Optional;
 

@@ -8,7 +8,6 @@ import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.V2Command;
-
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -73,7 +72,8 @@ public final class AnyCommands {
   /// refused, so there are few.
   private boolean isWanted(Command command) {
     return switch (command) {
-      case Command.MemberAttributes attributes -> attributes.featureLevel() <= KvStateMachine.MAX_FEATURE_LEVEL;
+      case Command.MemberAttributes attributes ->
+          attributes.featureLevel() <= KvStateMachine.MAX_FEATURE_LEVEL;
       case Command.AlarmRequest alarm ->
           alarm.action() != Alarm.Action.ACTIVATE || random.nextInt(10) == 0;
       default -> true;

@@ -1,5 +1,7 @@
 package io.kvorum.node.core.kv;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.Compaction;
@@ -10,9 +12,6 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Quota;
 import io.kvorum.node.core.kv.read.ReadView;
-
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;

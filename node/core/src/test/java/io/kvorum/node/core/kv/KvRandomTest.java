@@ -1,5 +1,7 @@
 package io.kvorum.node.core.kv;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.apply.ApplyBounds;
@@ -18,9 +20,6 @@ import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.PartialEntry;
-
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;

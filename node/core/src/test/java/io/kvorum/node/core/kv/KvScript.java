@@ -32,7 +32,6 @@ import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.KvStore;
-
 import io.kvorum.testkit.Golden;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -6,7 +6,6 @@ import io.kvorum.node.core.kv.model.CommandCheck;
 import io.kvorum.node.core.kv.model.Compare;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.RangeQuery;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;

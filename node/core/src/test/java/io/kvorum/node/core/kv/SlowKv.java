@@ -11,7 +11,6 @@ import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RangeResult;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

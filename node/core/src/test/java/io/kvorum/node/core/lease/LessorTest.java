@@ -2,12 +2,12 @@ package io.kvorum.node.core.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.Applied;
-import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
-import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.read.ReadView;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -1,10 +1,9 @@
 package io.kvorum.node.core.log;
 
-import io.kvorum.node.core.fakes.SimulatedDisk;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.node.core.fakes.SimulatedDisk;
 import io.kvorum.node.core.log.LogFiles.Unit;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.EntryType;

@@ -1,7 +1,6 @@
 package io.kvorum.node.core.log;
 
 import io.kvorum.node.core.fakes.SimulatedDisk;
-
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

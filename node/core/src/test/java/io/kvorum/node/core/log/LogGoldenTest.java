@@ -1,7 +1,6 @@
 package io.kvorum.node.core.log;
 
 import io.kvorum.node.core.fakes.SimulatedDisk;
-
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.EntryType;
 import io.kvorum.node.core.raft.HardState;
@@ -93,7 +92,8 @@ class LogGoldenTest {
         }
         case "align" -> {
           LogPosition installed = args.size() > 1 ? position(args.get(1)) : null;
-          HardState state = LogAlignment.align(log(), disk.path(), position(args.get(0)), installed);
+          HardState state =
+              LogAlignment.align(log(), disk.path(), position(args.get(0)), installed);
           return "term %d vote %s commit %d, entries from %d to %d"
               .formatted(
                   state.term(),

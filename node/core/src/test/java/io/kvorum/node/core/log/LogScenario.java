@@ -1,9 +1,8 @@
 package io.kvorum.node.core.log;
 
-import io.kvorum.node.core.fakes.SimulatedDisk;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.fakes.SimulatedDisk;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.EntryType;
 import io.kvorum.node.core.raft.HardState;

@@ -1,10 +1,9 @@
 package io.kvorum.node.core.raft;
 
-import io.kvorum.node.core.fakes.MemoryLog;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.node.core.fakes.MemoryLog;
 import io.kvorum.node.core.invariant.Invariant;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,6 @@
 package io.kvorum.node.core.raft;
 
 import io.kvorum.node.core.fakes.MemoryLog;
-
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,18 +2,18 @@ package io.kvorum.node.core.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.AnyCommands;
 import io.kvorum.node.core.kv.apply.ApplyBounds;
-import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
-import io.kvorum.node.core.kv.store.KvStore;
-import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.NamedRecord;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.lease.LeaseSettings;
 import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.core.raft.Entry;
@@ -77,7 +77,8 @@ final class AnyLogTest {
     var log = new ArrayList<Entry>();
     for (long id = 1; id <= FOUNDERS; id++) {
       var attributes =
-          new Command.MemberAttributes(id, "m" + id, List.of(), "3.6.0", KvStateMachine.MAX_FEATURE_LEVEL);
+          new Command.MemberAttributes(
+              id, "m" + id, List.of(), "3.6.0", KvStateMachine.MAX_FEATURE_LEVEL);
       log.add(entry(log, EntryType.COMMAND, CommandCodec.encode(id, attributes)));
     }
     int level = random.nextInt(4) > 0 ? KvStateMachine.MAX_FEATURE_LEVEL : 1;

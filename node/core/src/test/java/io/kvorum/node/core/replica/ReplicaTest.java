@@ -2,9 +2,9 @@ package io.kvorum.node.core.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.HardState;

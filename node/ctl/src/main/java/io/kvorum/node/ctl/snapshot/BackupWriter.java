@@ -1,9 +1,8 @@
 package io.kvorum.node.ctl.snapshot;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.node.backup.etcd.BackupFile;
 import io.kvorum.node.backup.etcd.DamagedBackupException;
-
-import com.google.protobuf.ByteString;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.ExitStatus;
 import java.io.IOException;
@@ -18,7 +17,6 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
-import java.util.Arrays;
 import java.util.Set;
 
 /// A backup on its way to the disk: it has its name only once it is whole, its hash is right and it

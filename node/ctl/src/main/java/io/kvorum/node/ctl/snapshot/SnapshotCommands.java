@@ -1,14 +1,11 @@
 package io.kvorum.node.ctl.snapshot;
 
-import io.kvorum.node.backup.etcd.BackupFile;
-import io.kvorum.node.backup.etcd.BackupContents;
-import io.kvorum.node.backup.etcd.DamagedBackupException;
-
-import io.kvorum.node.backup.etcd.BackupHash;
-
-import io.kvorum.node.backup.bolt.BoltEntries;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.backup.bolt.DamagedBoltException;
+import io.kvorum.node.backup.etcd.BackupContents;
+import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.backup.etcd.BackupHash;
+import io.kvorum.node.backup.etcd.DamagedBackupException;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.client.ClientEndpoint;
 import io.kvorum.node.ctl.command.Invocation;
@@ -18,18 +15,14 @@ import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.format.Printout;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.zip.CRC32C;
 
 /// snapshot save, status and restore: backups in etcd's format, ours or etcd's own.
 public final class SnapshotCommands {
-
 
   public static final Subcommand SAVE =
       new Subcommand(
@@ -144,7 +137,6 @@ public final class SnapshotCommands {
     }
   }
 
-
   /// Hashes a database up to a revision; 0 is the newest.
   private static Printout hashUpTo(BoltFile file, long revision) throws CtlFailure {
     var backup = new BackupHash(file);
@@ -160,7 +152,8 @@ public final class SnapshotCommands {
 
   private static Printout summary(BoltFile file) {
     BackupContents.Summary summary = new BackupContents(file).summary();
-    return new Printout.DatabaseStatus(summary.hash(), summary.revision(), summary.keys(), summary.sizeBytes());
+    return new Printout.DatabaseStatus(
+        summary.hash(), summary.revision(), summary.keys(), summary.sizeBytes());
   }
 
   private static void restore(Invocation invocation) throws CtlFailure, IOException {

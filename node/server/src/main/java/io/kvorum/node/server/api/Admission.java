@@ -1,8 +1,8 @@
 package io.kvorum.node.server.api;
 
+import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.Quota;
 import io.kvorum.node.core.replica.Answer;

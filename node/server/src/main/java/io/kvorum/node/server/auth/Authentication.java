@@ -37,7 +37,8 @@ public final class Authentication implements AutoCloseable {
         };
     long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     entries =
-        new StateWaiters(timeoutNanos, System::nanoTime, ReadView::appliedIndex, simple::heardIndex);
+        new StateWaiters(
+            timeoutNanos, System::nanoTime, ReadView::appliedIndex, simple::heardIndex);
     interceptor = new AuthInterceptor(backend, tokens, settings.certificateNames(), entries);
   }
 

@@ -1,7 +1,7 @@
 package io.kvorum.node.server.auth;
 
-import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.apply.Applied;
+import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.Outcome;

@@ -1,21 +1,18 @@
 package io.kvorum.node.server.backup;
 
-import io.kvorum.node.backup.etcd.BackupFile;
-import io.kvorum.node.server.api.DowngradeJob;
-
-import io.kvorum.node.backup.etcd.EtcdBuckets;
-
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.node.backup.bolt.BoltImage;
+import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.backup.etcd.EtcdBuckets;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.SnapshotResponse;
+import io.kvorum.node.server.api.DowngradeJob;
 import io.kvorum.node.server.snapshot.StateHolder;
 import io.kvorum.node.server.status.DurationHistogram;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -74,7 +71,8 @@ public final class Backups {
     Thread.ofPlatform().name("backup").daemon().start(() -> run(view, call, wakeUp));
   }
 
-  private void run(ReadView view, ServerCallStreamObserver<SnapshotResponse> call, Semaphore wakeUp) {
+  private void run(
+      ReadView view, ServerCallStreamObserver<SnapshotResponse> call, Semaphore wakeUp) {
     try (view) {
       long began = System.nanoTime();
       String downgrade = DowngradeJob.target(view).orElse("");
@@ -174,5 +172,4 @@ public final class Backups {
       }
     }
   }
-
 }

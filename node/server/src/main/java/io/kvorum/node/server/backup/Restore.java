@@ -1,18 +1,14 @@
 package io.kvorum.node.server.backup;
 
-import io.kvorum.node.backup.etcd.BackupContents;
-
-import io.kvorum.node.backup.etcd.BackupFile;
-import io.kvorum.node.backup.etcd.DamagedBackupException;
-import io.kvorum.node.backup.etcd.EtcdBuckets;
-
-import io.kvorum.node.backup.bolt.BoltEntries;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.backup.bolt.DamagedBoltException;
+import io.kvorum.node.backup.etcd.BackupContents;
+import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.backup.etcd.DamagedBackupException;
 import io.kvorum.node.core.kv.apply.HistoryImport;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
-import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.log.LogIdentity;
 import io.kvorum.node.core.log.LogOptions;
 import io.kvorum.node.runtime.config.ExitCode;
@@ -25,14 +21,10 @@ import io.kvorum.node.server.snapshot.StateHolder;
 import io.kvorum.node.storage.log.DiskLog;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// Turns a backup into the data directory of a member of a new cluster: keys, their history,
 /// leases, users and roles as they were; members, ids and log anew. Alarms are left behind: they
@@ -124,7 +116,6 @@ public final class Restore {
     }
   }
 
-
   private Restored fill(BackupContents file, KvStore store) {
     var filling = new HistoryImport(store);
     long skippedTo = file.addChanges(filling);
@@ -138,13 +129,6 @@ public final class Restore {
     filling.finish(leases, bumped, new HistoryImport.Compacted(compactRevision, found.finished()));
     return new Restored(keys, leases.size(), bumped, compactRevision);
   }
-
-
-
-
-
-
-
 
   private Lease withGrace(Lease lease) {
     return lease.effectiveSeconds() >= options.leaseGraceSeconds()

@@ -1,7 +1,7 @@
 package io.kvorum.node.server.lease;
 
-import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.lease.Lessor;
 import io.kvorum.node.core.replica.Answer;

@@ -344,7 +344,9 @@ final class MemberParts {
 
   /// The level that the member publishes. The cluster rises to the lowest of its members'.
   private static int offeredFeatureLevel(int limit) {
-    return limit == 0 ? KvStateMachine.MAX_FEATURE_LEVEL : Math.min(limit, KvStateMachine.MAX_FEATURE_LEVEL);
+    return limit == 0
+        ? KvStateMachine.MAX_FEATURE_LEVEL
+        : Math.min(limit, KvStateMachine.MAX_FEATURE_LEVEL);
   }
 
   private int ticks(long millis) {

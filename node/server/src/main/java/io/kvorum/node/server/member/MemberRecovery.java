@@ -2,9 +2,9 @@ package io.kvorum.node.server.member;
 
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.core.log.LogAlignment;
 import io.kvorum.node.core.log.DamagedLogException;
 import io.kvorum.node.core.log.Log;
+import io.kvorum.node.core.log.LogAlignment;
 import io.kvorum.node.core.log.LogIdentity;
 import io.kvorum.node.core.log.LogOptions;
 import io.kvorum.node.core.raft.HardState;

@@ -1,8 +1,8 @@
 package io.kvorum.node.server.snapshot;
 
 import io.kvorum.node.core.kv.apply.ApplyBounds;
-import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.NamedRecord;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.LogPosition;

@@ -7,10 +7,10 @@ import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.Snapshot;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.AppliedReport;
-import io.kvorum.node.core.replica.EntryApplier;
 import io.kvorum.node.core.replica.ApplyWork;
 import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.core.replica.EntryApplier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -75,7 +75,8 @@ public final class ApplyStage {
   /// The state machine over the restored state.
   public record Restored(KvStateMachine kv, Cluster cluster) {}
 
-  public ApplyStage(KvStateMachine kv, Cluster cluster, Wiring wiring, Consumer<Throwable> onFailure) {
+  public ApplyStage(
+      KvStateMachine kv, Cluster cluster, Wiring wiring, Consumer<Throwable> onFailure) {
     this.wiring = wiring;
     this.applier = new EntryApplier(kv, cluster);
     this.appliedIndex = kv.appliedIndex();

@@ -27,7 +27,10 @@ public final class StateWaiters implements StateObserver {
   /// @param reached how far a state is
   /// @param heard how far the state is that waiting calls would see now
   public StateWaiters(
-      long timeoutNanos, LongSupplier nanoTime, ToLongFunction<ReadView> reached, LongSupplier heard) {
+      long timeoutNanos,
+      LongSupplier nanoTime,
+      ToLongFunction<ReadView> reached,
+      LongSupplier heard) {
     this.timeoutNanos = timeoutNanos;
     this.nanoTime = nanoTime;
     this.reached = reached;

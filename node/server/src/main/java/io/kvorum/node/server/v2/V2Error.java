@@ -1,9 +1,9 @@
 package io.kvorum.node.server.v2;
 
+import io.kvorum.node.core.json.JsonText;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.V2Refusal;
 import io.kvorum.node.runtime.http.HttpAnswer;
-import io.kvorum.node.core.json.JsonText;
 import java.util.List;
 import java.util.Map;
 

@@ -1,8 +1,8 @@
 package io.kvorum.node.server.v2;
 
+import io.kvorum.node.core.json.JsonText;
 import io.kvorum.node.core.kv.model.V2Event;
 import io.kvorum.node.core.kv.model.V2Node;
-import io.kvorum.node.core.json.JsonText;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;

@@ -1,39 +1,18 @@
 package io.kvorum.node.server.watch;
 
 import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.auth.Accounts;
-import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Event;
 import io.kvorum.node.core.kv.model.EventQuery;
 import io.kvorum.node.core.kv.model.KeyFilter;
-import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.proto.etcd.ResponseHeader;
-import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.ClientIdentity;
-import io.kvorum.node.server.stage.Mailbox;
-import io.kvorum.node.server.stage.StageThread;
-import io.kvorum.node.server.stage.StateObserver;
-import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.watch.EventWriter.Written;
 import io.kvorum.node.server.watch.Watcher.Place;
-import io.netty.util.concurrent.EventExecutor;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// Brings watchers that are behind up to date, by reading history from the store.
 ///
@@ -84,8 +63,14 @@ final class CatchUp {
     }
   }
 
-
-  CatchUp(Watchers watchers, WatchResponses responses, WideDelivery wideDelivery, WatchSource source, Executor readers, Executor hub, Consumer<Throwable> onFailure) {
+  CatchUp(
+      Watchers watchers,
+      WatchResponses responses,
+      WideDelivery wideDelivery,
+      WatchSource source,
+      Executor readers,
+      Executor hub,
+      Consumer<Throwable> onFailure) {
     this.watchers = watchers;
     this.responses = responses;
     this.wideDelivery = wideDelivery;
@@ -242,7 +227,8 @@ final class CatchUp {
       }
       case Outcome.RevisionCompacted(long compacted) -> {
         for (Watcher watcher : page.watchers()) {
-          if (watcher.place() == Place.READING && !watchers.maybeCancelCompacted(watcher, compacted)) {
+          if (watcher.place() == Place.READING
+              && !watchers.maybeCancelCompacted(watcher, compacted)) {
             watchers.queueRead(watcher);
           }
         }
@@ -260,7 +246,8 @@ final class CatchUp {
 
   private void takeShare(Watcher watcher, Page page, long nextRevision) {
     List<Written> events = watcher.takeBatch();
-    if (watcher.place() != Place.READING || watchers.maybeCancelCompacted(watcher, page.compactRevision())) {
+    if (watcher.place() != Place.READING
+        || watchers.maybeCancelCompacted(watcher, page.compactRevision())) {
       return;
     }
     if (!events.isEmpty() && !responses.maybeSend(watcher, events, watchers.revision())) {
@@ -294,5 +281,4 @@ final class CatchUp {
     }
     return true;
   }
-
 }

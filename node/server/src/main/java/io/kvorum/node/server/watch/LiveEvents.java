@@ -1,39 +1,9 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.auth.Accounts;
-import io.kvorum.node.core.kv.apply.Applied;
-import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Event;
-import io.kvorum.node.core.kv.model.EventQuery;
-import io.kvorum.node.core.kv.model.KeyFilter;
-import io.kvorum.node.core.kv.model.KeyRange;
-import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.proto.etcd.ResponseHeader;
-import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.ClientIdentity;
-import io.kvorum.node.server.stage.Mailbox;
-import io.kvorum.node.server.stage.StageThread;
-import io.kvorum.node.server.stage.StateObserver;
-import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.watch.EventWriter.Written;
 import io.kvorum.node.server.watch.Watcher.Place;
-import io.netty.util.concurrent.EventExecutor;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// Sends the events of each applied batch to the synced watchers. A watcher whose stream is full
 /// stalls at the first event that it missed.
@@ -44,7 +14,8 @@ final class LiveEvents {
   private final CatchUp catchUp;
   private final ProgressNotifier progress;
 
-  LiveEvents(Watchers watchers, WatchResponses responses, CatchUp catchUp, ProgressNotifier progress) {
+  LiveEvents(
+      Watchers watchers, WatchResponses responses, CatchUp catchUp, ProgressNotifier progress) {
     this.watchers = watchers;
     this.responses = responses;
     this.catchUp = catchUp;
@@ -95,5 +66,4 @@ final class LiveEvents {
     watchers.advanceTo(to);
     catchUp.forgetRecent();
   }
-
 }

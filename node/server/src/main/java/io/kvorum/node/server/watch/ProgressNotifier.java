@@ -1,39 +1,6 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.auth.Accounts;
-import io.kvorum.node.core.kv.apply.Applied;
-import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.Event;
-import io.kvorum.node.core.kv.model.EventQuery;
-import io.kvorum.node.core.kv.model.KeyFilter;
-import io.kvorum.node.core.kv.model.KeyRange;
-import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.proto.etcd.ResponseHeader;
-import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.ClientIdentity;
-import io.kvorum.node.server.stage.Mailbox;
-import io.kvorum.node.server.stage.StageThread;
-import io.kvorum.node.server.stage.StateObserver;
-import io.kvorum.node.server.status.MemberCounters;
-import io.kvorum.node.server.watch.EventWriter.Written;
-import io.kvorum.node.server.watch.Watcher.Place;
-import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// Tells clients up to which revision they have all events: on request, and periodically for idle
 /// watchers.
@@ -47,7 +14,8 @@ final class ProgressNotifier {
 
   private record Pending(WatchStream stream, long revision) {}
 
-  ProgressNotifier(Watchers watchers, WatchResponses responses, WatchSource source, long intervalNanos) {
+  ProgressNotifier(
+      Watchers watchers, WatchResponses responses, WatchSource source, long intervalNanos) {
     this.watchers = watchers;
     this.responses = responses;
     this.source = source;
@@ -63,8 +31,8 @@ final class ProgressNotifier {
     answer();
   }
 
-  /// Answers each request once the hub has reached the revision at which it was made. A stream
-  /// with a watcher that is behind gets no answer; its client asks again.
+  /// Answers each request once the hub has reached the revision at which it was made. A stream with
+  /// a watcher that is behind gets no answer; its client asks again.
   void answer() {
     while (!pending.isEmpty() && pending.getFirst().revision() <= watchers.revision()) {
       WatchStream stream = pending.removeFirst().stream();
@@ -84,15 +52,15 @@ final class ProgressNotifier {
   }
 
   void notifyIdle() {
-      long now = System.nanoTime();
-      for (Watcher watcher : watchers.notified) {
-        boolean due = now - watcher.lastSentNanos() > intervalNanos;
-        // Notifications would pile up for a client that does not read.
-        if (due && watcher.isSynced() && watcher.stream().hasRoomForEvents()) {
-          watcher.sent(now);
-          responses.send(watcher.stream(), responses.response(watcher.id(), watchers.revision()));
-        }
+    long now = System.nanoTime();
+    for (Watcher watcher : watchers.notified) {
+      boolean due = now - watcher.lastSentNanos() > intervalNanos;
+      // Notifications would pile up for a client that does not read.
+      if (due && watcher.isSynced() && watcher.stream().hasRoomForEvents()) {
+        watcher.sent(now);
+        responses.send(watcher.stream(), responses.response(watcher.id(), watchers.revision()));
       }
+    }
   }
 
   void forget(WatchStream stream) {

@@ -1,35 +1,16 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.apply.Applied;
-import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Event;
-import io.kvorum.node.core.kv.model.EventQuery;
-import io.kvorum.node.core.kv.model.KeyFilter;
-import io.kvorum.node.core.kv.model.KeyRange;
-import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.proto.etcd.ResponseHeader;
-import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ClientIdentity;
 import io.kvorum.node.server.stage.Mailbox;
 import io.kvorum.node.server.stage.StageThread;
 import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.status.MemberCounters;
-import io.kvorum.node.server.watch.EventWriter.Written;
-import io.kvorum.node.server.watch.Watcher.Place;
-import io.netty.util.concurrent.EventExecutor;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -55,9 +36,6 @@ public final class WatchHub implements StateObserver {
   /// The memory of a batch apart from its events.
   private static final long BATCH_BYTES = 256;
 
-
-
-
   private final MemberCounters counters;
   private final Settings settings;
   private final WatchResponses responses;
@@ -70,19 +48,13 @@ public final class WatchHub implements StateObserver {
   private final Mailbox<Runnable> mailbox = new Mailbox<>(Integer.MAX_VALUE);
   private final AtomicLong queuedBytes = new AtomicLong();
 
-
-
   /// The memory of create requests in the mailbox.
   private final AtomicLong queuedCreateBytes = new AtomicLong();
 
   private final StageThread thread;
 
-
   /// The accounts against which the watchers were last checked. Only the apply stage uses it.
   private @Nullable Accounts checkedAccounts;
-
-
-
 
   /// The hub's limits.
   ///
@@ -98,8 +70,6 @@ public final class WatchHub implements StateObserver {
       long memoryBytes,
       BooleanSupplier congested) {}
 
-
-
   public WatchHub(
       WatchSource source,
       Executor readers,
@@ -112,10 +82,12 @@ public final class WatchHub implements StateObserver {
     responses = new WatchResponses(source, counters, settings, this::ready);
     watchers = new Watchers(source, responses, wholeRevisions, counters);
     wideDelivery = new WideDelivery(watchers, responses, wholeRevisions);
-    catchUp = new CatchUp(watchers, responses, wideDelivery, source, readers, this::post, onFailure);
+    catchUp =
+        new CatchUp(watchers, responses, wideDelivery, source, readers, this::post, onFailure);
     progress = new ProgressNotifier(watchers, responses, source, settings.progressNanos());
     live = new LiveEvents(watchers, responses, catchUp, progress);
-    requests = new WatchRequests(watchers, responses, source, catchUp, progress, settings.memoryBytes());
+    requests =
+        new WatchRequests(watchers, responses, source, catchUp, progress, settings.memoryBytes());
     this.thread = new StageThread("watch", this::run, onFailure);
   }
 
@@ -182,7 +154,6 @@ public final class WatchHub implements StateObserver {
     post(() -> live.jumpTo(restored));
   }
 
-
   /// Rechecks all watchers if users or roles have changed, or auth was enabled.
   private void maybeRecheckPermissions(Accounts accounts) {
     if (accounts == checkedAccounts) {
@@ -191,8 +162,6 @@ public final class WatchHub implements StateObserver {
     checkedAccounts = accounts;
     post(() -> requests.recheckPermissions(accounts));
   }
-
-
 
   // ---- From clients
 
@@ -253,14 +222,6 @@ public final class WatchHub implements StateObserver {
     post(() -> requests.close(stream));
   }
 
-
-
-
-
-
-
-
-
   /// Sends progress notifications to the idle watchers that asked for them.
   public void notifyProgress() {
     post(progress::notifyIdle);
@@ -280,38 +241,4 @@ public final class WatchHub implements StateObserver {
   int progressOwed() {
     return progress.pendingRequests();
   }
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
 }

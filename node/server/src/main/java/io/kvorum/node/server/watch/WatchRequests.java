@@ -1,38 +1,11 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Accounts;
-import io.kvorum.node.core.kv.apply.Applied;
-import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.Event;
-import io.kvorum.node.core.kv.model.EventQuery;
-import io.kvorum.node.core.kv.model.KeyFilter;
 import io.kvorum.node.core.kv.model.KeyRange;
-import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.proto.etcd.ResponseHeader;
-import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ClientIdentity;
-import io.kvorum.node.server.stage.Mailbox;
-import io.kvorum.node.server.stage.StageThread;
-import io.kvorum.node.server.stage.StateObserver;
-import io.kvorum.node.server.status.MemberCounters;
-import io.kvorum.node.server.watch.EventWriter.Written;
 import io.kvorum.node.server.watch.Watcher.Place;
-import io.netty.util.concurrent.EventExecutor;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Creates and cancels watchers for clients, and enforces their permissions and memory limits.
@@ -45,7 +18,13 @@ final class WatchRequests {
   private final ProgressNotifier progress;
   private final long memoryBytes;
 
-  WatchRequests(Watchers watchers, WatchResponses responses, WatchSource source, CatchUp catchUp, ProgressNotifier progress, long memoryBytes) {
+  WatchRequests(
+      Watchers watchers,
+      WatchResponses responses,
+      WatchSource source,
+      CatchUp catchUp,
+      ProgressNotifier progress,
+      long memoryBytes) {
     this.watchers = watchers;
     this.responses = responses;
     this.source = source;
@@ -74,15 +53,15 @@ final class WatchRequests {
       return;
     }
     // A stream must leave as much memory free as it uses, so that it cannot starve the others.
-    if (watchers.bytes() + create.options().bytes()
-        > memoryBytes - stream.watcherBytes()) {
+    if (watchers.bytes() + create.options().bytes() > memoryBytes - stream.watcherBytes()) {
       refuse(stream, CancelReason.NO_MEMORY);
       return;
     }
     long now = watchers.now();
     long id = create.requestedId() != 0 ? create.requestedId() : stream.newId();
     long next = create.startRevision() == 0 ? now + 1 : create.startRevision();
-    var watcher = new Watcher(stream, id, create.options(), create.owner(), next, System.nanoTime());
+    var watcher =
+        new Watcher(stream, id, create.options(), create.owner(), next, System.nanoTime());
     watchers.add(watcher);
     responses.send(stream, responses.response(id, now).setCreated(true));
     watchers.move(watcher, next > now ? Place.SYNCED : Place.BEHIND);
@@ -92,7 +71,11 @@ final class WatchRequests {
     if (!stream.isClosed()) {
       responses.send(
           stream,
-          responses.response(WatchResponses.NO_WATCHER, watchers.now()).setCreated(true).setCanceled(true).setCancelReason(reason));
+          responses
+              .response(WatchResponses.NO_WATCHER, watchers.now())
+              .setCreated(true)
+              .setCanceled(true)
+              .setCancelReason(reason));
     }
   }
 
@@ -116,19 +99,18 @@ final class WatchRequests {
 
   /// Cancels the watchers whose users may no longer read their keys.
   void recheckPermissions(Accounts accounts) {
-      for (WatchStream stream : watchers.streams) {
-        for (Watcher watcher : List.copyOf(stream.watchers())) {
-          ApiError refusal = refusal(watcher.owner(), watcher.range(), accounts);
-          if (refusal != null) {
-            watchers.cancel(watcher, CancelReason.denied(refusal));
-          }
+    for (WatchStream stream : watchers.streams) {
+      for (Watcher watcher : List.copyOf(stream.watchers())) {
+        ApiError refusal = refusal(watcher.owner(), watcher.range(), accounts);
+        if (refusal != null) {
+          watchers.cancel(watcher, CancelReason.denied(refusal));
         }
       }
+    }
   }
 
   private static @Nullable ApiError refusal(
       ClientIdentity owner, KeyRange range, Accounts accounts) {
     return owner.laterRefusal(accounts, access -> access.read(range));
   }
-
 }

@@ -1,39 +1,16 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.auth.Accounts;
-import io.kvorum.node.core.kv.apply.Applied;
-import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.Event;
-import io.kvorum.node.core.kv.model.EventQuery;
-import io.kvorum.node.core.kv.model.KeyFilter;
-import io.kvorum.node.core.kv.model.KeyRange;
-import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.ClientIdentity;
-import io.kvorum.node.server.stage.Mailbox;
-import io.kvorum.node.server.stage.StageThread;
-import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.watch.EventWriter.Written;
-import io.kvorum.node.server.watch.Watcher.Place;
 import io.netty.util.concurrent.EventExecutor;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// Builds responses and hands them to the streams' event loops.
 ///
@@ -52,7 +29,11 @@ final class WatchResponses {
   private final LinkedHashSet<WatchStream> streamsToFlush = new LinkedHashSet<>();
   private final Map<EventExecutor, Delivery> deliveries = new LinkedHashMap<>();
 
-  WatchResponses(WatchSource source, MemberCounters counters, WatchHub.Settings settings, Consumer<WatchStream> ready) {
+  WatchResponses(
+      WatchSource source,
+      MemberCounters counters,
+      WatchHub.Settings settings,
+      Consumer<WatchStream> ready) {
     this.source = source;
     this.counters = counters;
     this.settings = settings;
@@ -82,7 +63,8 @@ final class WatchResponses {
   /// Sends events whose newest revision is `last`.
   ///
   /// @param unfinished whether more of that revision follows
-  void sendEvents(Watcher watcher, List<Written> events, long last, boolean unfinished, long revision) {
+  void sendEvents(
+      Watcher watcher, List<Written> events, long last, boolean unfinished, long revision) {
     WatchStream stream = watcher.stream();
     boolean previous = watcher.options().previous();
     // A response without events tells the client that it has everything up to the header's
@@ -141,5 +123,4 @@ final class WatchResponses {
             .computeIfAbsent(home, _ -> new Delivery(home, ready, settings.congested()))
             .send(parcels));
   }
-
 }

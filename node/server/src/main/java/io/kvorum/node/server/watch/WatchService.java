@@ -49,7 +49,6 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
     return connection;
   }
 
-
   /// One client's stream, on its event loop.
   private static final class Connection
       implements StreamObserver<WatchRequest>, WatchStream.Client {

@@ -54,7 +54,13 @@ final class Watcher {
     }
   }
 
-  Watcher(WatchStream stream, long id, Options options, ClientIdentity owner, long next, long nowNanos) {
+  Watcher(
+      WatchStream stream,
+      long id,
+      Options options,
+      ClientIdentity owner,
+      long next,
+      long nowNanos) {
     this.stream = stream;
     this.id = id;
     this.options = options;

@@ -1,39 +1,11 @@
 package io.kvorum.node.server.watch;
 
 import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.auth.Accounts;
-import io.kvorum.node.core.kv.apply.Applied;
-import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.Event;
-import io.kvorum.node.core.kv.model.EventQuery;
-import io.kvorum.node.core.kv.model.KeyFilter;
-import io.kvorum.node.core.kv.model.KeyRange;
-import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.proto.etcd.ResponseHeader;
-import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.ClientIdentity;
-import io.kvorum.node.server.stage.Mailbox;
-import io.kvorum.node.server.stage.StageThread;
-import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.status.MemberCounters;
-import io.kvorum.node.server.watch.EventWriter.Written;
 import io.kvorum.node.server.watch.Watcher.Place;
-import io.netty.util.concurrent.EventExecutor;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// All watchers of the hub, each in one [Watcher.Place]. Every change of place goes through here.
 ///
@@ -63,7 +35,11 @@ final class Watchers {
   /// Every event up to this revision has been offered to the synced watchers.
   private long revision;
 
-  Watchers(WatchSource source, WatchResponses responses, WholeRevisions wholeRevisions, MemberCounters counters) {
+  Watchers(
+      WatchSource source,
+      WatchResponses responses,
+      WholeRevisions wholeRevisions,
+      MemberCounters counters) {
     this.source = source;
     this.responses = responses;
     this.wholeRevisions = wholeRevisions;
@@ -170,7 +146,8 @@ final class Watchers {
     WatchStream stream = watcher.stream();
     stream.remove(watcher.id());
     end(watcher);
-    responses.send(stream, responses.response(watcher.id(), now()).setCanceled(true).setCancelReason(reason));
+    responses.send(
+        stream, responses.response(watcher.id(), now()).setCanceled(true).setCancelReason(reason));
   }
 
   boolean maybeCancelCompacted(Watcher watcher, long compacted) {
@@ -180,7 +157,9 @@ final class Watchers {
     WatchStream stream = watcher.stream();
     stream.remove(watcher.id());
     end(watcher);
-    responses.send(stream, responses.response(watcher.id(), 0).setCanceled(true).setCompactRevision(compacted));
+    responses.send(
+        stream,
+        responses.response(watcher.id(), 0).setCanceled(true).setCompactRevision(compacted));
     return true;
   }
 
@@ -218,5 +197,4 @@ final class Watchers {
   long now() {
     return Math.max(revision, source.revision());
   }
-
 }

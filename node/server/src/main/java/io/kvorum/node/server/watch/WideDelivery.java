@@ -1,39 +1,10 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.auth.Accounts;
-import io.kvorum.node.core.kv.apply.Applied;
-import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.Event;
-import io.kvorum.node.core.kv.model.EventQuery;
-import io.kvorum.node.core.kv.model.KeyFilter;
-import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.proto.etcd.ResponseHeader;
-import io.kvorum.node.proto.etcd.WatchResponse;
-import io.kvorum.node.runtime.rpc.ApiError;
-import io.kvorum.node.server.api.ClientIdentity;
-import io.kvorum.node.server.stage.Mailbox;
-import io.kvorum.node.server.stage.StageThread;
-import io.kvorum.node.server.stage.StateObserver;
-import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.watch.EventWriter.Written;
 import io.kvorum.node.server.watch.Watcher.Place;
-import io.netty.util.concurrent.EventExecutor;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /// Delivers revisions that have too many events for one page of history, such as a delete of a
 /// million keys.
@@ -65,7 +36,8 @@ final class WideDelivery {
   /// Sends or buffers the part of a wide revision that was just read.
   void takePart(Watcher watcher, WideRevision at, long compactRevision, Outcome.EventPage events) {
     List<Written> part = watcher.takeBatch();
-    if (watcher.place() != Place.READING || watchers.maybeCancelCompacted(watcher, compactRevision)) {
+    if (watcher.place() != Place.READING
+        || watchers.maybeCancelCompacted(watcher, compactRevision)) {
       return;
     }
     boolean whole = events.nextRevision() > at.revision();
@@ -104,8 +76,8 @@ final class WideDelivery {
     return true;
   }
 
-  /// Buffers a part. Without room the watcher yields to the others; if there are none, the
-  /// revision can never fit and the watcher is cancelled.
+  /// Buffers a part. Without room the watcher yields to the others; if there are none, the revision
+  /// can never fit and the watcher is cancelled.
   private boolean maybeCollect(Watcher watcher, WideRevision at, List<Written> part) {
     long bytes = 0;
     for (Written written : part) {
@@ -149,12 +121,12 @@ final class WideDelivery {
 
   /// Cancels watchers that have waited too long for memory that slow clients hold.
   void cancelOverdue() {
-      long now = System.nanoTime();
-      for (Watcher watcher : List.copyOf(watchers.wide)) {
-        WideRevision at = watcher.wide();
-        if (at != null && at.isPostponed() && now - at.sinceNanos() > MAX_WAIT_NANOS) {
-          watchers.cancel(watcher, CancelReason.tooWide(at.revision()));
-        }
+    long now = System.nanoTime();
+    for (Watcher watcher : List.copyOf(watchers.wide)) {
+      WideRevision at = watcher.wide();
+      if (at != null && at.isPostponed() && now - at.sinceNanos() > MAX_WAIT_NANOS) {
+        watchers.cancel(watcher, CancelReason.tooWide(at.revision()));
       }
+    }
   }
 }

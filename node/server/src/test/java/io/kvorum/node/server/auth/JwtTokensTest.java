@@ -2,15 +2,15 @@ package io.kvorum.node.server.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.ApplyBounds;
+import io.kvorum.node.core.kv.apply.Committed;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.codec.CommandCodec;
-import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.model.Identity;
-import io.kvorum.node.core.kv.apply.KvStateMachine;
-import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.runtime.config.SignMethod;
 import io.kvorum.node.runtime.config.TokenSpec;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +30,8 @@ final class JwtTokensTest {
 
   @TempDir Path folder;
 
-  private final KvStateMachine kv = KvStateMachine.open(new MemoryStore(), ApplyBounds.within(1 << 20));
+  private final KvStateMachine kv =
+      KvStateMachine.open(new MemoryStore(), ApplyBounds.within(1 << 20));
   private JwtKeys keys;
   private JwtTokens tokens;
 

@@ -2,11 +2,11 @@ package io.kvorum.node.server.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.storage.rocksdb.StoreFailure;

@@ -1,16 +1,16 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.apply.ApplyBounds;
-import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.Compaction;
-import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
-import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.WatchResponse;
@@ -165,7 +165,8 @@ final class HandDrivenHub implements WatchSource {
     void watch(String key, String end, long startRevision, boolean fragment) {
       var range = KeyRange.of(Bytes.utf8(key), Bytes.utf8(end));
       var options = new Watcher.Options(range, false, false, false, true, fragment);
-      hub.create(new WatchHub.Create(stream, options, ClientIdentity.Known.NOBODY, 0, startRevision));
+      hub.create(
+          new WatchHub.Create(stream, options, ClientIdentity.Known.NOBODY, 0, startRevision));
     }
 
     /// Watches all keys from now on.

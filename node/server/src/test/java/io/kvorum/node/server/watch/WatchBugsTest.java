@@ -2,9 +2,9 @@ package io.kvorum.node.server.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;

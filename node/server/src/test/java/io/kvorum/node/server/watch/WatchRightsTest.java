@@ -2,11 +2,11 @@ package io.kvorum.node.server.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Identity;
-import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.server.api.ClientIdentity;

@@ -2,20 +2,20 @@ package io.kvorum.node.storage.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.RandomCommands;
 import io.kvorum.node.core.kv.apply.Applied;
-import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
-import io.kvorum.node.core.kv.store.KvStore;
-import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.core.kv.read.PageCounts;
-import io.kvorum.node.core.kv.RandomCommands;
 import io.kvorum.node.core.kv.model.RangeQuery;
+import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.testkit.Seeds;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,6 @@ package io.kvorum.node.core.kv.apply;
 import io.kvorum.node.core.kv.model.Event;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
-
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,5 +1,6 @@
 package io.kvorum.node.core.kv.apply;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Access;
 import io.kvorum.node.core.kv.auth.AccountChanges;
 import io.kvorum.node.core.kv.auth.Accounts;
@@ -18,12 +19,9 @@ import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.model.RecordNames;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.model.V2Command;
-import io.kvorum.node.core.kv.model.V2Refusal;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.PartialEntry;
 import io.kvorum.node.core.kv.v2.V2Store;
-
-import io.kvorum.node.core.invariant.Invariant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -44,7 +42,11 @@ final class CommandApplier {
   private long answerBytes;
 
   CommandApplier(
-      Workspace workspace, AppliedState state, List<Alarm> alarms, Accounts accounts, long answerBytes) {
+      Workspace workspace,
+      AppliedState state,
+      List<Alarm> alarms,
+      Accounts accounts,
+      long answerBytes) {
     this.workspace = workspace;
     this.state = state;
     this.accounts = accounts;
@@ -435,7 +437,6 @@ final class CommandApplier {
       return workspace.maybeReserveEvents(bytes);
     }
   }
-
 
   private Outcome raiseFeatureLevel(int level) {
     FeatureLevelException.check(level);

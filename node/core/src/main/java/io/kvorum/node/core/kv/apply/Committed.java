@@ -1,7 +1,6 @@
 package io.kvorum.node.core.kv.apply;
 
 import io.kvorum.node.core.kv.model.RecordChange;
-
 import java.util.List;
 
 /// A committed log entry as the state machine takes it, in the order of the log.

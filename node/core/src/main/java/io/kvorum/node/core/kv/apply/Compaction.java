@@ -5,10 +5,9 @@ import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.CompactionProgress;
 import io.kvorum.node.core.kv.store.HistoryRow;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
-
-import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.Arrays;
 
 /// Deletes the versions that the compact revision has made invisible, in bounded steps alongside

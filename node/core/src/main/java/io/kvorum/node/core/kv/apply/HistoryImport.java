@@ -1,5 +1,6 @@
 package io.kvorum.node.core.kv.apply;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.auth.AuthRole;
 import io.kvorum.node.core.kv.auth.User;
@@ -11,8 +12,6 @@ import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.CompactionProgress;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.StoredVersion;
-
-import io.kvorum.node.core.invariant.Invariant;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -38,7 +37,8 @@ public final class HistoryImport {
   public HistoryImport(KvStore store) {
     this.store = store;
     Invariant.check(
-        AppliedState.read(store.latest()).equals(AppliedState.INITIAL), "an import begins with nothing");
+        AppliedState.read(store.latest()).equals(AppliedState.INITIAL),
+        "an import begins with nothing");
     counts = KeyCounts.read(store.latest());
   }
 
@@ -90,7 +90,8 @@ public final class HistoryImport {
   /// Adds users and roles, and whether they are in force.
   ///
   /// @param authRevision tokens from before it are void
-  public void addAccounts(boolean enabled, long authRevision, List<User> users, List<AuthRole> roles) {
+  public void addAccounts(
+      boolean enabled, long authRevision, List<User> users, List<AuthRole> roles) {
     KvStore.Batch batch = store.newBatch();
     Accounts.copy(batch, enabled, authRevision, users, roles);
     store.write(batch);

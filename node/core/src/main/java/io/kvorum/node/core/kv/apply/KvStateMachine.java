@@ -1,8 +1,7 @@
 package io.kvorum.node.core.kv.apply;
 
-import io.kvorum.node.core.kv.codec.CommandCodec;
-
 import io.kvorum.node.core.kv.auth.Accounts;
+import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.KeyCounts;
@@ -11,7 +10,6 @@ import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.PartialEntry;
-
 import java.util.List;
 
 /// The state machine: applies committed entries to a store, in log order. Only the apply stage

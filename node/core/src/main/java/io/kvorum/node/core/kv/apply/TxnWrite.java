@@ -1,5 +1,6 @@
 package io.kvorum.node.core.kv.apply;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.KeyRange;
@@ -17,8 +18,6 @@ import io.kvorum.node.core.kv.read.TxnPath;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.PartialEntry;
 import io.kvorum.node.core.kv.store.StoredVersion;
-
-import io.kvorum.node.core.invariant.Invariant;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

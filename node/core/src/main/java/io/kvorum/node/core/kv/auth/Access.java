@@ -11,7 +11,6 @@ import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.V2Command;
-
 import java.util.HashMap;
 import java.util.List;
 import java.util.function.Predicate;

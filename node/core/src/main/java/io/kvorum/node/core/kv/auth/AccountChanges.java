@@ -5,7 +5,6 @@ import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.core.kv.store.KvStore;
-
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,14 +1,13 @@
 package io.kvorum.node.core.kv.auth;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.core.kv.store.KvStore;
-import io.kvorum.node.core.kv.store.Rows;
-
-import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore.Space;
+import io.kvorum.node.core.kv.store.Rows;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,6 @@ package io.kvorum.node.core.kv.auth;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.Permission;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

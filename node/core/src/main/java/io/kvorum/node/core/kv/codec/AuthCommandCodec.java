@@ -1,26 +1,10 @@
 package io.kvorum.node.core.kv.codec;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.CommandCodec.Kind;
-
-import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.model.Compare;
-import io.kvorum.node.core.kv.model.Identity;
-import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Permission;
-import io.kvorum.node.core.kv.model.RangeQuery;
-import io.kvorum.node.core.kv.model.RecordChange;
-import io.kvorum.node.core.kv.model.RecordNames;
-import io.kvorum.node.core.kv.model.V2Command;
-
-import io.kvorum.node.core.invariant.Invariant;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// Encodes the commands that change users and roles, for [CommandCodec].
 final class AuthCommandCodec {
@@ -47,7 +31,8 @@ final class AuthCommandCodec {
       case AuthCommand.RoleAdd(String name) -> writer.constant(Kind.ROLE_ADD).text(name);
       case AuthCommand.RoleDelete(String name) -> writer.constant(Kind.ROLE_DELETE).text(name);
       case AuthCommand.GrantPermission(String role, Permission permission) ->
-          writer.constant(Kind.GRANT_PERMISSION)
+          writer
+              .constant(Kind.GRANT_PERMISSION)
               .text(role)
               .constant(permission.type())
               .bytes(permission.key())
@@ -79,5 +64,4 @@ final class AuthCommandCodec {
       default -> throw Invariant.unreachable(kind + " is not a kind of AuthCommand");
     };
   }
-
 }

@@ -1,17 +1,15 @@
 package io.kvorum.node.core.kv.codec;
 
-import java.util.List;
-import java.util.ArrayList;
-import java.util.function.Function;
-
-import io.kvorum.node.core.kv.model.Bytes;
-
 import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.kv.model.Bytes;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
 
 /// Reads what a [ByteWriter] wrote. A malformed row has passed a checksum, so it is a bug and
 /// violates an invariant. Only commands are untrusted input, see [CommandCodec].
@@ -147,6 +145,10 @@ public final class ByteReader {
   }
 
   private void need(int bytes) {
-    check(array.length - at >= bytes, "truncated (bytes needed, bytes left)", bytes, array.length - at);
+    check(
+        array.length - at >= bytes,
+        "truncated (bytes needed, bytes left)",
+        bytes,
+        array.length - at);
   }
 }

@@ -1,15 +1,13 @@
 package io.kvorum.node.core.kv.codec;
 
-import java.util.List;
-import java.util.function.Consumer;
-
 import io.kvorum.node.core.kv.model.Bytes;
-
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
 
 /// Appends numbers and byte strings to a growing array. Fixed-width numbers are big-endian, so they
 /// sort numerically. A varint holds seven bits per byte, lowest first.

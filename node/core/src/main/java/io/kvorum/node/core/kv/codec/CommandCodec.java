@@ -1,23 +1,16 @@
 package io.kvorum.node.core.kv.codec;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.model.Compare;
 import io.kvorum.node.core.kv.model.Identity;
-import io.kvorum.node.core.kv.model.Operation;
-import io.kvorum.node.core.kv.model.Permission;
-import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.model.RecordNames;
 import io.kvorum.node.core.kv.model.V2Command;
-
-import io.kvorum.node.core.invariant.Invariant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Encodes and decodes the commands in log entries.
@@ -97,9 +90,6 @@ public final class CommandCodec {
   private static final Alarm.Action[] ACTIONS = Alarm.Action.values();
   private static final Alarm.Type[] ALARMS = Alarm.Type.values();
 
-
-
-
   private CommandCodec() {}
 
   /// 0 if there is none.
@@ -153,14 +143,17 @@ public final class CommandCodec {
   private static void write(ByteWriter writer, Command command) {
     switch (command) {
       case Command.Put put -> OperationCodec.put(writer.constant(Kind.PUT), put);
-      case Command.DeleteRange delete -> OperationCodec.delete(writer.constant(Kind.DELETE_RANGE), delete);
+      case Command.DeleteRange delete ->
+          OperationCodec.delete(writer.constant(Kind.DELETE_RANGE), delete);
       case Command.Txn txn -> OperationCodec.txn(writer.constant(Kind.TXN), txn);
       case Command.Compact(long revision) -> writer.constant(Kind.COMPACT).i64(revision);
-      case Command.LeaseGrant(long id, long ttl) -> writer.constant(Kind.LEASE_GRANT).i64(id).i64(ttl);
+      case Command.LeaseGrant(long id, long ttl) ->
+          writer.constant(Kind.LEASE_GRANT).i64(id).i64(ttl);
       case Command.LeaseRevoke(long id) -> writer.constant(Kind.LEASE_REVOKE).i64(id);
       case Command.LeaseCheckpoint(List<Command.LeaseCheckpoint.Remaining> leases) ->
-          writer.constant(Kind.LEASE_CHECKPOINT).list(leases,
-              lease -> writer.i64(lease.id()).i64(lease.seconds()));
+          writer
+              .constant(Kind.LEASE_CHECKPOINT)
+              .list(leases, lease -> writer.i64(lease.id()).i64(lease.seconds()));
       case Command.AlarmRequest(Alarm.Action action, long memberId, Alarm.Type type) ->
           writer.constant(Kind.ALARM).constant(action).i64(memberId).constant(type);
       case Command.MemberAttributes attributes ->
@@ -178,12 +171,6 @@ public final class CommandCodec {
       case V2Command v2 -> V2CommandCodec.write(writer, v2);
     }
   }
-
-
-
-
-
-
 
   /// What the bytes of an entry are.
   public sealed interface Content {
@@ -248,8 +235,27 @@ public final class CommandCodec {
       case FEATURE_LEVEL -> new Command.FeatureLevel(reader.i32());
       case CHANGE_RECORDS -> new Command.ChangeRecords(reader.list(CommandCodec::record));
       case ON_BEHALF -> onBehalf(reader);
-      case AUTH_ENABLE, AUTH_DISABLE, AUTHENTICATE, USER_ADD, USER_DELETE, CHANGE_PASSWORD, GRANT_ROLE, REVOKE_ROLE, ROLE_ADD, ROLE_DELETE, GRANT_PERMISSION, REVOKE_PERMISSION -> AuthCommandCodec.read(reader, kind);
-      case V2_SET, V2_CREATE, V2_UPDATE, V2_COMPARE_AND_SWAP, V2_DELETE, V2_COMPARE_AND_DELETE, V2_EXPIRE -> V2CommandCodec.read(reader, kind);
+      case AUTH_ENABLE,
+          AUTH_DISABLE,
+          AUTHENTICATE,
+          USER_ADD,
+          USER_DELETE,
+          CHANGE_PASSWORD,
+          GRANT_ROLE,
+          REVOKE_ROLE,
+          ROLE_ADD,
+          ROLE_DELETE,
+          GRANT_PERMISSION,
+          REVOKE_PERMISSION ->
+          AuthCommandCodec.read(reader, kind);
+      case V2_SET,
+          V2_CREATE,
+          V2_UPDATE,
+          V2_COMPARE_AND_SWAP,
+          V2_DELETE,
+          V2_COMPARE_AND_DELETE,
+          V2_EXPIRE ->
+          V2CommandCodec.read(reader, kind);
     };
   }
 
@@ -264,7 +270,6 @@ public final class CommandCodec {
     }
     return new Command.OnBehalf(identity, read(reader, inner));
   }
-
 
   /// The value of the record that a `MemberAttributes` command leaves behind.
   public static Bytes encodeAttributes(Command.MemberAttributes attributes) {
@@ -285,19 +290,6 @@ public final class CommandCodec {
   private static int sizeHint(Command command) {
     return command instanceof Command.Put put ? put.key().length() + put.value().length() : 0;
   }
-
-
-
-
-
-
-
-
-
-
-
-
-
 
   private static void attributes(ByteWriter writer, Command.MemberAttributes attributes) {
     writer.i64(attributes.memberId()).text(attributes.name());
@@ -325,7 +317,4 @@ public final class CommandCodec {
     }
     return new RecordChange(name, reader.bool() ? reader.bytes() : null);
   }
-
-
-
 }

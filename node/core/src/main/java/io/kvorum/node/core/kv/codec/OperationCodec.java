@@ -1,26 +1,9 @@
 package io.kvorum.node.core.kv.codec;
 
-import io.kvorum.node.core.kv.codec.CommandCodec.Kind;
-
-import io.kvorum.node.core.kv.model.Alarm;
-import io.kvorum.node.core.kv.model.AuthCommand;
-import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Compare;
-import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.Operation;
-import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.core.kv.model.RangeQuery;
-import io.kvorum.node.core.kv.model.RecordChange;
-import io.kvorum.node.core.kv.model.RecordNames;
-import io.kvorum.node.core.kv.model.V2Command;
-
-import io.kvorum.node.core.invariant.Invariant;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// Encodes puts, deletes, ranges and transactions, for [CommandCodec].
 final class OperationCodec {
@@ -150,5 +133,4 @@ final class OperationCodec {
         new RangeQuery.RevisionFilter(
             reader.varint(), reader.varint(), reader.varint(), reader.varint()));
   }
-
 }

@@ -1,26 +1,8 @@
 package io.kvorum.node.core.kv.codec;
 
-import io.kvorum.node.core.kv.codec.CommandCodec.Kind;
-
-import io.kvorum.node.core.kv.model.Alarm;
-import io.kvorum.node.core.kv.model.AuthCommand;
-import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.model.Compare;
-import io.kvorum.node.core.kv.model.Identity;
-import io.kvorum.node.core.kv.model.Operation;
-import io.kvorum.node.core.kv.model.Permission;
-import io.kvorum.node.core.kv.model.RangeQuery;
-import io.kvorum.node.core.kv.model.RecordChange;
-import io.kvorum.node.core.kv.model.RecordNames;
-import io.kvorum.node.core.kv.model.V2Command;
-
 import io.kvorum.node.core.invariant.Invariant;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import io.kvorum.node.core.kv.codec.CommandCodec.Kind;
+import io.kvorum.node.core.kv.model.V2Command;
 
 /// Encodes the commands of API v2, for [CommandCodec].
 final class V2CommandCodec {
@@ -116,5 +98,4 @@ final class V2CommandCodec {
     }
     return path;
   }
-
 }

@@ -2,9 +2,8 @@ package io.kvorum.node.core.kv.read;
 
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.store.KvStore;
-import io.kvorum.node.core.kv.store.Rows;
-
 import io.kvorum.node.core.kv.store.KvStore.Space;
+import io.kvorum.node.core.kv.store.Rows;
 
 /// Iterates over the same changes as [HistoryWalk], for callers that need only their sizes. It goes
 /// in key order and does not copy values.

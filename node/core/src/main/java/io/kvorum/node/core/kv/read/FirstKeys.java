@@ -3,7 +3,6 @@ package io.kvorum.node.core.kv.read;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.ResponseBudget;
-
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -5,10 +5,9 @@ import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.store.HistoryRow;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
-
-import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,7 +78,8 @@ record HistoryHash(ReadView view, long upTo, long visibleAt) {
   }
 
   /// The version that the row wrote; null if a compaction has removed it or is going to.
-  private @Nullable StoredVersion stored(HistoryRow row, byte @Nullable [] liveRow, boolean compacted) {
+  private @Nullable StoredVersion stored(
+      HistoryRow row, byte @Nullable [] liveRow, boolean compacted) {
     StoredVersion live = liveRow == null ? null : Rows.live(liveRow);
     if (live != null && live.isAt(row.main(), row.sub())) {
       return live;

@@ -1,15 +1,14 @@
 package io.kvorum.node.core.kv.read;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.store.HistoryRow;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
-
-import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.Arrays;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;

@@ -1,15 +1,14 @@
 package io.kvorum.node.core.kv.read;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.SortedTree;
-
-import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.SortedMap;

@@ -3,7 +3,6 @@ package io.kvorum.node.core.kv.read;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.store.StoredVersion;
-
 import org.jspecify.annotations.Nullable;
 
 /// The keys that exist at one revision.

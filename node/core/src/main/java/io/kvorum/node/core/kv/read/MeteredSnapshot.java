@@ -1,9 +1,8 @@
 package io.kvorum.node.core.kv.read;
 
 import io.kvorum.node.core.kv.store.KvStore;
-import io.kvorum.node.core.kv.store.Rows;
-
 import io.kvorum.node.core.kv.store.KvStore.Space;
+import io.kvorum.node.core.kv.store.Rows;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

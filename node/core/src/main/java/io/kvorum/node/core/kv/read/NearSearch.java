@@ -1,7 +1,6 @@
 package io.kvorum.node.core.kv.read;
 
 import io.kvorum.node.core.kv.store.KvStore;
-
 import java.util.Arrays;
 
 /// Looks up keys of one space through one cursor. A key shortly after the previous one costs a

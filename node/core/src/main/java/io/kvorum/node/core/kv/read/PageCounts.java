@@ -1,7 +1,6 @@
 package io.kvorum.node.core.kv.read;
 
 import io.kvorum.node.core.kv.model.Bytes;
-
 import java.util.LinkedHashMap;
 import java.util.Map;
 

@@ -3,10 +3,9 @@ package io.kvorum.node.core.kv.read;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
-
-import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 

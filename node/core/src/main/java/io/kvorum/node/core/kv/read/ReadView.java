@@ -1,7 +1,5 @@
 package io.kvorum.node.core.kv.read;
 
-import io.kvorum.node.core.kv.v2.V2Store;
-
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Bytes;
@@ -20,11 +18,11 @@ import io.kvorum.node.core.kv.model.TxnWork;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.CompactionProgress;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.Rows;
+import io.kvorum.node.core.kv.v2.V2Store;
 import io.kvorum.node.core.kv.v2.V2View;
-
-import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

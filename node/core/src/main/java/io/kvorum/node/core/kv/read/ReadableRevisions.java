@@ -1,7 +1,6 @@
 package io.kvorum.node.core.kv.read;
 
 import io.kvorum.node.core.kv.model.Outcome;
-
 import org.jspecify.annotations.Nullable;
 
 /// The revisions that a read may ask for.

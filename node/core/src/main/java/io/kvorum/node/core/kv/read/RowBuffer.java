@@ -1,7 +1,6 @@
 package io.kvorum.node.core.kv.read;
 
 import io.kvorum.node.core.kv.store.KvStore;
-
 import java.util.Arrays;
 
 /// A reusable, bounded buffer of keys or values copied from cursors. It lets a scan of millions of

@@ -5,7 +5,6 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Compare;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.store.StoredVersion;
-
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

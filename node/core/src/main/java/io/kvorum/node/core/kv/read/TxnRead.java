@@ -1,12 +1,11 @@
 package io.kvorum.node.core.kv.read;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.ResponseBudget;
-
-import io.kvorum.node.core.invariant.Invariant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

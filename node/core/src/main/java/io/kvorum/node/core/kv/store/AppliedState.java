@@ -1,9 +1,8 @@
 package io.kvorum.node.core.kv.store;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
-
-import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 
 /// The state machine's counters after some entry. They are one row, written with every batch.
@@ -63,11 +62,13 @@ public record AppliedState(
   }
 
   public AppliedState atFeatureLevel(int level) {
-    return new AppliedState(appliedIndex, appliedTerm, revision, compactRevision, level, bytesAdded);
+    return new AppliedState(
+        appliedIndex, appliedTerm, revision, compactRevision, level, bytesAdded);
   }
 
   public AppliedState withBytesAdded(long bytes) {
-    return new AppliedState(appliedIndex, appliedTerm, revision, compactRevision, featureLevel, bytes);
+    return new AppliedState(
+        appliedIndex, appliedTerm, revision, compactRevision, featureLevel, bytes);
   }
 
   private static AppliedState decode(byte[] row) {

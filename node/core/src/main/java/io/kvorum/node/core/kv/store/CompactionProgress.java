@@ -1,9 +1,8 @@
 package io.kvorum.node.core.kv.store;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
-
-import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 
 /// How far compacted versions have been deleted.
@@ -27,7 +26,9 @@ public record CompactionProgress(long finished, long target, long main, int sub,
     var fields = new ByteReader(row);
     int format = fields.u8();
     Invariant.check(format == FORMAT, "the removal row has a known format", format, FORMAT);
-    var removal = new CompactionProgress(fields.i64(), fields.i64(), fields.i64(), fields.i32(), fields.i64());
+    var removal =
+        new CompactionProgress(
+            fields.i64(), fields.i64(), fields.i64(), fields.i32(), fields.i64());
     fields.end();
     return removal;
   }

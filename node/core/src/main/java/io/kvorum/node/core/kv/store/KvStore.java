@@ -72,8 +72,8 @@ public interface KvStore {
     /// The value of the row it is on.
     byte[] value();
 
-    /// Copies the key of the row it is on into the array, from a place of it on, as far as
-    /// there is room.
+    /// Copies the key of the row it is on into the array, from a place of it on, as far as there is
+    /// room.
     ///
     /// @return how long the key is
     default int key(byte[] into, int at) {

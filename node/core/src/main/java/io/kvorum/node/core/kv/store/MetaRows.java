@@ -6,7 +6,6 @@ import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.NamedRecord;
-
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,8 @@
 package io.kvorum.node.core.kv.store;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
-
-import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import org.jspecify.annotations.Nullable;
 

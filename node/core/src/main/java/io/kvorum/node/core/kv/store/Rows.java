@@ -1,11 +1,10 @@
 package io.kvorum.node.core.kv.store;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Lease;
-
-import io.kvorum.node.core.invariant.Invariant;
 import java.util.Arrays;
 
 /// How the rows of the spaces are laid out. It may change only with the store's format version.
@@ -78,7 +77,8 @@ public final class Rows {
   }
 
   private static StoredVersion tail(ByteReader reader, long main, int sub) {
-    return new StoredVersion(main, sub, reader.varint(), reader.varint(), reader.varint(), reader.rest());
+    return new StoredVersion(
+        main, sub, reader.varint(), reader.varint(), reader.varint(), reader.rest());
   }
 
   public static byte[] versionKey(Bytes key, long main, int sub) {

@@ -1,7 +1,6 @@
 package io.kvorum.node.core.kv.v2;
 
 import io.kvorum.node.core.kv.model.V2Node;
-
 import java.util.List;
 
 /// A node of the tree of API v2 as the store keeps it.

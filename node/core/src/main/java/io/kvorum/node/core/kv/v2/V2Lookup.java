@@ -1,7 +1,6 @@
 package io.kvorum.node.core.kv.v2;
 
 import io.kvorum.node.core.kv.model.V2Refusal;
-
 import java.util.stream.IntStream;
 
 /// Finds a node from the root down, so that an error can name the first missing directory.

@@ -1,11 +1,9 @@
 package io.kvorum.node.core.kv.v2;
 
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.V2Command;
-
-import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.store.KvStore;
-
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.Arrays;
 import java.util.Map;

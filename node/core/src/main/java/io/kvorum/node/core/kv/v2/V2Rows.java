@@ -1,15 +1,14 @@
 package io.kvorum.node.core.kv.v2;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.codec.ByteWriter;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.V2Event;
 import io.kvorum.node.core.kv.model.V2Node;
 import io.kvorum.node.core.kv.store.KvStore;
-import io.kvorum.node.core.kv.store.Rows;
-
-import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore.Space;
+import io.kvorum.node.core.kv.store.Rows;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

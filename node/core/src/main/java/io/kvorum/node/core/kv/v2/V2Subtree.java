@@ -3,7 +3,6 @@ package io.kvorum.node.core.kv.v2;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.model.V2Node;
 import io.kvorum.node.core.kv.store.Rows;
-
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

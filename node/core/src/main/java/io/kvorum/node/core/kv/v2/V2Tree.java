@@ -1,16 +1,14 @@
 package io.kvorum.node.core.kv.v2;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.model.Outcome;
-
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.model.V2Event;
+import io.kvorum.node.core.kv.model.V2Event.Action;
 import io.kvorum.node.core.kv.model.V2Node;
 import io.kvorum.node.core.kv.model.V2Refusal;
 import io.kvorum.node.core.kv.store.Rows;
-
-import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.model.V2Event.Action;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +38,6 @@ final class V2Tree {
     this.rows = rows;
     this.limit = limit;
   }
-
 
   /// What became of a change.
   private sealed interface Result {

@@ -6,7 +6,6 @@ import io.kvorum.node.core.kv.model.V2Event;
 import io.kvorum.node.core.kv.model.V2Node;
 import io.kvorum.node.core.kv.model.V2Refusal;
 import io.kvorum.node.core.kv.store.KvStore;
-
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;

@@ -1,5 +1,7 @@
 package io.kvorum.node.core.kv.apply;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.RandomCommands;
 import io.kvorum.node.core.kv.codec.CommandCodec;
@@ -12,9 +14,6 @@ import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.HistoryWalk;
 import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
-
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +36,8 @@ final class HistoryImportTest {
           long revision = 1;
           for (int i = 1; i <= COMMANDS; i++) {
             byte[] command = CommandCodec.encode(i, commands.next(revision));
-            try (ReadView view = kv.apply(List.of(new Committed.CommandEntry(i, 1, command))).view()) {
+            try (ReadView view =
+                kv.apply(List.of(new Committed.CommandEntry(i, 1, command))).view()) {
               revision = view.revision();
             }
             if (random.nextInt(4) == 0) {

@@ -1,5 +1,9 @@
 package io.kvorum.node.core.kv.codec;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
@@ -10,11 +14,6 @@ import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.model.V2Command;
-
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
-import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.ProjectRoot;
 import io.kvorum.testkit.Seeds;

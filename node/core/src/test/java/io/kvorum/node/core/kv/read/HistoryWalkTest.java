@@ -1,13 +1,12 @@
 package io.kvorum.node.core.kv.read;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.HistoryImport;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyValue;
-
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.HashSet;

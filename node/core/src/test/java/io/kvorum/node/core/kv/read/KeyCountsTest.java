@@ -1,5 +1,7 @@
 package io.kvorum.node.core.kv.read;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
@@ -10,9 +12,6 @@ import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
-
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;

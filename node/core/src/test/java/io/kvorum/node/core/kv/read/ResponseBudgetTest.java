@@ -1,5 +1,7 @@
 package io.kvorum.node.core.kv.read;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.Committed;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
@@ -9,12 +11,9 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Operation;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
-import io.kvorum.node.core.kv.model.ResponseBudget;
-
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.kvorum.node.core.kv.model.RangeQuery.SortOrder;
 import io.kvorum.node.core.kv.model.RangeQuery.SortTarget;
+import io.kvorum.node.core.kv.model.ResponseBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,9 +1,8 @@
 package io.kvorum.node.core.kv.store;
 
-import io.kvorum.node.core.kv.model.Bytes;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;

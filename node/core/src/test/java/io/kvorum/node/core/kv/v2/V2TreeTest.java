@@ -1,5 +1,7 @@
 package io.kvorum.node.core.kv.v2;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.apply.Committed;
@@ -12,9 +14,6 @@ import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.node.core.kv.model.V2Event;
 import io.kvorum.node.core.kv.model.V2Node;
 import io.kvorum.node.core.kv.read.ReadView;
-
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +32,9 @@ final class V2TreeTest {
   private long next = 2;
 
   private static KvStateMachine raised(KvStateMachine kv) {
-    kv.apply(List.of(entry(1, new Command.FeatureLevel(KvStateMachine.MAX_FEATURE_LEVEL)))).view().close();
+    kv.apply(List.of(entry(1, new Command.FeatureLevel(KvStateMachine.MAX_FEATURE_LEVEL))))
+        .view()
+        .close();
     return kv;
   }
 
