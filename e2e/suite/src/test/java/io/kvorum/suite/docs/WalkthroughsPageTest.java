@@ -58,8 +58,8 @@ final class WalkthroughsPageTest {
     }
     for (String error :
         List.of(
-            "this port is for members (--listen-peer-urls), which serve clients on another one"
-                + " (--listen-client-urls)",
+            "this is the peer port (--listen-peer-urls); clients must use the client"
+                + " port (--listen-client-urls)",
             "108: Directory not empty (/testdir)",
             "100: Key not found (/hello)",
             "Procfile has no member etcd4; it has etcd1 etcd2 etcd3",

@@ -46,7 +46,7 @@ final class DamageTest {
   private static final int WRITINGS = Effort.choose(3, 5);
 
   private static final String REPLACE =
-      "remove this member from the cluster, delete its data directory and add a new one";
+      "remove this member from the cluster, delete its data directory and add a new member";
   private static final int CONFIGURATION = 1;
   private static final String DELETE = "delete the data directory";
   private static final String GO_BACK = "start the newer version again";
@@ -82,7 +82,7 @@ final class DamageTest {
             "removed before",
             m -> Files.writeString(m.resolve("REMOVED"), "yes\n"),
             65,
-            "never runs again",
+            "cannot run again",
             DELETE));
   }
 
@@ -279,7 +279,7 @@ final class DamageTest {
     long _ = write(cluster);
     assertThat(victim.program().awaitExit(FaultyCluster.BOUND)).isEqualTo(74);
     assertThat(lastLine(victim.program()))
-        .contains("the disk failed", "make room on the disk", "start the member again");
+        .contains("the disk failed", "free disk space", "restart the member");
     cluster.launch(victim);
     victim.awaitHealthy();
   }

@@ -59,7 +59,7 @@ final class AuthFailureLogTest {
       assertThat(etcdctl.run("user grant-role root root")).startsWith("exit 0");
       assertThat(member.program().errors()).doesNotContain("peer port");
       assertThat(etcdctl.run("auth enable")).startsWith("exit 0");
-      member.program().awaitLine("whoever reaches the peer port can do all that root can", BOUND);
+      member.program().awaitLine("anyone who reaches it has root's rights", BOUND);
       assertThat(etcdctl.run("--user=root:wrong get k")).startsWith("exit 2");
       member.program().awaitLine("invalid password, user root", BOUND);
       String nobody = "{\"name\": \"nobody\", \"password\": \"\"}";
@@ -73,7 +73,7 @@ final class AuthFailureLogTest {
       assertThat(Http.get(member.clientUrl() + "/metrics").body())
           .contains("kvorum_refused_total{what=\"login\"} 2");
       cluster.start();
-      member.program().awaitLine("whoever reaches the peer port can do all that root can", BOUND);
+      member.program().awaitLine("anyone who reaches it has root's rights", BOUND);
     }
   }
 }

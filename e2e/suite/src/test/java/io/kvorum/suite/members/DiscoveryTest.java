@@ -99,7 +99,7 @@ final class DiscoveryTest {
       put(url + "/_config/size", "value=2");
       for (int i = 0; i < 2; i++) {
         start(first, url);
-        first.program().awaitLine("1 of 2 members are there", BOUND);
+        first.program().awaitLine("1 of 2 members have registered", BOUND);
         first.program().kill();
       }
       start(first, url);

@@ -195,7 +195,7 @@ final class EtcdProcessBugsTest {
       for (int i = 0; i < LARGE_KEYS; i++) {
         var _ = kv.put(PutRequest.newBuilder().setKey(bytes("large/" + i)).setValue(value).build());
       }
-      assertThat(refusal(kv)).startsWith("RESOURCE_EXHAUSTED kvorum: the answer is too large");
+      assertThat(refusal(kv)).startsWith("RESOURCE_EXHAUSTED kvorum: the response is too large");
       Iterator<RangeStreamResponse> pieces = kv.rangeStream(range(0));
       int streamed = 0;
       while (pieces.hasNext()) {

@@ -63,7 +63,7 @@ final class RegistryDiscoveryTest {
         start(member, "t1", registry.endpoints());
         if (i == 0) {
           // Whoever is killed while it waits finds its own registration.
-          member.program().awaitLine("1 of %d members are there".formatted(SIZE), BOUND);
+          member.program().awaitLine("1 of %d members have registered".formatted(SIZE), BOUND);
           member.program().kill();
           start(member, "t1", registry.endpoints());
         }
@@ -103,7 +103,7 @@ final class RegistryDiscoveryTest {
     registry.succeed("put", REGISTRY + "gone/_config/size", "2");
     try (var member = new MemberProcess(Product.KVORUM, "d", folder)) {
       start(member, "gone", endpoints);
-      member.program().awaitLine("1 of 2 members are there", BOUND);
+      member.program().awaitLine("1 of 2 members have registered", BOUND);
       registry.succeed("del", REGISTRY + "gone", "--prefix");
       assertThat(member.program().awaitExit(BOUND)).isEqualTo(1);
       assertThat(member.program().errors())

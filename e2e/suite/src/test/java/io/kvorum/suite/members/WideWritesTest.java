@@ -52,8 +52,8 @@ final class WideWritesTest {
   private static final Duration BOUND = Duration.ofMinutes(2);
 
   private static final String APPLIED_UNANSWERED =
-      "RESOURCE_EXHAUSTED kvorum: the request was applied, but its answer is too large for this"
-          + " member's memory, read apart from writing, in pages";
+      "RESOURCE_EXHAUSTED kvorum: the request was applied, but its response is"
+          + " too large for this member's memory; read the keys separately, in pages";
 
   private static final ByteString FROM = ByteString.copyFromUtf8("wide/");
   private static final ByteString TO = ByteString.copyFromUtf8("wide0");

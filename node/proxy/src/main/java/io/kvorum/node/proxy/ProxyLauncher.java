@@ -63,7 +63,7 @@ public final class ProxyLauncher {
       log.atError().addKeyValue("exit-code", e.exitCode().code()).log(e.getMessage());
       return e.exitCode();
     } catch (Exception e) {
-      log.error("a defect of the program", e);
+      log.error("a bug in Kvorum", e);
       return ExitCode.INTERNAL;
     }
     log.info("stopped");

@@ -34,7 +34,7 @@ public final class Main {
       Logs.openIfClosed();
       Optional<StartFailure> known = StopReasons.ofInstallation(defect);
       LoggerFactory.getLogger("node")
-          .error(known.map(Throwable::getMessage).orElse("a defect of the program"), defect);
+          .error(known.map(Throwable::getMessage).orElse("a bug in Kvorum"), defect);
       code = known.map(StartFailure::exitCode).orElse(ExitCode.INTERNAL);
     }
     ProcessExit.now(code.code());

@@ -82,7 +82,7 @@ final class Node {
   /// Ends the run because of a failure that nobody handled.
   void fail(Throwable failure) {
     if (!end.complete(new End.Stopped(new StopReason.Defect(failure)))) {
-      log.error("a failure nobody handled", failure);
+      log.error("unexpected error", failure);
     }
   }
 
@@ -286,7 +286,7 @@ final class Node {
       case StopReason.Damaged(Throwable cause) ->
           lastWords(
               StopReasons.isOfTheLog(cause) ? ExitCode.DAMAGED_LOG : ExitCode.DAMAGED_STATE,
-              "log or state are damaged: " + cause.getMessage(),
+              "the log or the state is damaged: " + cause.getMessage(),
               cause);
       case StopReason.Newer(Throwable cause) ->
           lastWords(ExitCode.NEWER_DATA, "a newer version is needed: " + cause.getMessage(), null);
@@ -299,7 +299,7 @@ final class Node {
   private static ExitCode lastWords(Throwable unexpected) {
     return StopReasons.ofInstallation(unexpected)
         .map(known -> lastWords(known.exitCode(), known.getMessage(), null))
-        .orElseGet(() -> lastWords(ExitCode.INTERNAL, "a defect of the program", unexpected));
+        .orElseGet(() -> lastWords(ExitCode.INTERNAL, "a bug in Kvorum", unexpected));
   }
 
   /// The one line that says why the run ends and what to do about it. From here on the end waits

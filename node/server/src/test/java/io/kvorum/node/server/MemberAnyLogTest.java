@@ -91,7 +91,7 @@ final class MemberAnyLogTest {
           var forward = new PeerMessage.Forward(1, sequence, 0, List.<byte[]>of(command));
           Status answer = Forger.send(leader, other, forward);
           assertThat(answer.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
-          assertThat(answer.getDescription()).startsWith("no command for the log: ");
+          assertThat(answer.getDescription()).startsWith("not a valid log command: ");
         }
       }
       assertServes(cluster);

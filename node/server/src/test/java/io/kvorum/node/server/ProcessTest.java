@@ -108,7 +108,7 @@ final class ProcessTest {
             "--initial-advertise-peer-urls=http://" + address + ":2380",
             "--discovery=http://" + address + ":2379/v2/keys/token");
     try (Program node = searching.start()) {
-      node.awaitLine("failed, again in", BOUND);
+      node.awaitLine("failed, retrying in", BOUND);
       node.terminate();
       assertThat(node.awaitExit(BOUND)).as(node.errors()).isZero();
     }
@@ -191,7 +191,7 @@ final class ProcessTest {
     }
     Program.Result again = trial(address).run(BOUND);
     assertThat(again.exitCode()).isEqualTo(65);
-    assertThat(again.errors()).contains("was removed from its cluster and never runs again");
+    assertThat(again.errors()).contains("was removed from its cluster and cannot run again");
   }
 
   @Test

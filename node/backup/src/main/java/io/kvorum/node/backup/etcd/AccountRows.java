@@ -74,7 +74,7 @@ final class AccountRows {
           case READ -> Permission.Type.READ;
           case WRITE -> Permission.Type.WRITE;
           case READWRITE -> Permission.Type.READ_WRITE;
-          case UNRECOGNIZED -> throw new DamagedBackupException("a permission of no known kind");
+          case UNRECOGNIZED -> throw new DamagedBackupException("a permission of an unknown type");
         };
     return new Permission(
         type,

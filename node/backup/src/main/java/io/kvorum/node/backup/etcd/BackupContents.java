@@ -27,7 +27,7 @@ public final class BackupContents {
   /// Fails if the database is not one of etcd.
   public void requireKeys() {
     if (!file.buckets().contains(EtcdBuckets.KEY)) {
-      throw new DamagedBackupException("there are no keys in it: this is no backup of a store");
+      throw new DamagedBackupException("the file has no key bucket: it is not an etcd snapshot");
     }
   }
 

@@ -93,7 +93,7 @@ final class CertPathSearch {
       return null;
     }
     if (flaw == null && !isProof(last)) {
-      flaw = "is signed with " + last.getSigAlgName() + ", which is no proof";
+      flaw = "is signed with " + last.getSigAlgName() + ", which is insecure";
     }
     return flaw == null ? refusalAbove(path) : last.getSubjectX500Principal() + " " + flaw;
   }
@@ -115,7 +115,7 @@ final class CertPathSearch {
       }
     }
     return first == null
-        ? "%s is signed by nobody who is trusted, but by %s"
+        ? "%s is signed by an unknown authority: %s"
             .formatted(last.getSubjectX500Principal(), last.getIssuerX500Principal())
         : first;
   }
@@ -149,7 +149,7 @@ final class CertPathSearch {
       return "has an RSA key of only " + rsa.getModulus().bitLength() + " bits";
     }
     if (certificate.hasUnsupportedCriticalExtension()) {
-      return "has a critical extension that is unknown here";
+      return "has an unknown critical extension";
     }
     return allowsPurpose(certificate) ? null : "has extended key usages without " + purpose.usage;
   }
@@ -168,10 +168,10 @@ final class CertPathSearch {
     // Version 1 had no way to tell who is an authority; it counts if it is trusted.
     boolean old = authority.getVersion() < 3 && trusted.contains(authority);
     if (!old && authority.getBasicConstraints() < 0) {
-      return "is no authority, but has signed another certificate";
+      return "is not a CA, but has signed another certificate";
     }
     if (!old && authority.getBasicConstraints() < below.size() - 1) {
-      return "allows only %d authorities below it (pathlen)"
+      return "allows only %d intermediate CAs below it (pathlen)"
           .formatted(authority.getBasicConstraints());
     }
     boolean[] keyUsage = authority.getKeyUsage();
@@ -181,7 +181,7 @@ final class CertPathSearch {
     X509Certificate first = below.getFirst();
     return mayVouchFor(authority, first)
         ? null
-        : "may not vouch for the names of " + first.getSubjectX500Principal();
+        : "has name constraints that exclude the names of " + first.getSubjectX500Principal();
   }
 
   /// Whether the names of a certificate are within the constraints of an authority above it. As for

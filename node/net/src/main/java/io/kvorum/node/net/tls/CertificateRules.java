@@ -28,7 +28,7 @@ public record CertificateRules(
       throw new CertificateException("common name " + own + " is not one of " + commonNames);
     }
     if (!hostnames.isEmpty() && hostnames.stream().noneMatch(name -> Trust.isFor(name, chain[0]))) {
-      throw new CertificateException("the certificate carries none of " + hostnames);
+      throw new CertificateException("the certificate contains none of " + hostnames);
     }
   }
 
@@ -43,7 +43,7 @@ public record CertificateRules(
         }
       }
     } catch (IOException | CRLException e) {
-      throw new CertificateException("cannot read the revocations in " + revocations, e);
+      throw new CertificateException("cannot read the revocation list " + revocations, e);
     }
   }
 }

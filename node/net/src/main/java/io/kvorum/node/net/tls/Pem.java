@@ -85,7 +85,7 @@ public final class Pem {
         }
         case "ENCRYPTED PRIVATE KEY" ->
             throw new InvalidKeyException(
-                "is encrypted: write it in clear, as nobody can be asked for its password");
+                "is encrypted: decrypt it first, because there is no password prompt");
         case String _ -> {}
       }
     }

@@ -66,7 +66,7 @@ public final class Trust extends X509ExtendedTrustManager {
       }
       throw new IllegalStateException("the JDK has no X.509 trust manager");
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("the JVM's authorities can't be read", e);
+      throw new IllegalStateException("cannot read the JVM's trust store", e);
     }
   }
 

@@ -53,10 +53,10 @@ public final class ClientEndpoints {
         };
     if (found.isEmpty()) {
       throw configuration(
-          "no endpoints found: none that "
+          "no endpoints found: no endpoint that "
               + members.domain()
-              + " lists has proven that it belongs there; --insecure-discovery takes them all the"
-              + " same");
+              + " lists has a valid certificate for it; --insecure-discovery accepts them"
+              + " anyway");
     }
     LOG.atInfo().addKeyValue("domain", members.domain()).log("discovered endpoints {}", found);
     return found;

@@ -444,7 +444,8 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     if (watch.isAmidFragments()) {
       // A member may part the revision differently when it is asked again.
       end(
-          Status.UNAVAILABLE.withDescription("too slow for a revision of this size"),
+          Status.UNAVAILABLE.withDescription(
+              "the client reads too slowly for a revision of this size"),
           new Metadata());
       return;
     }

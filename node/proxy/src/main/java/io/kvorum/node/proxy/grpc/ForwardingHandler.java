@@ -177,7 +177,7 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
         } catch (InvalidProtocolBufferException e) {
           close(
               Status.INTERNAL.withDescription(
-                  "the member's answer cannot be read: " + e.getMessage()),
+                  "the member's response cannot be parsed: " + e.getMessage()),
               new Metadata());
           open.cancel("its answer cannot be read", e);
           return;

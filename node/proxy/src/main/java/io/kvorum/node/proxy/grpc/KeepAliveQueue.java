@@ -260,7 +260,7 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
       busy.remove(renewal.stream);
       renewal.stream.close("it takes too long");
     }
-    String why = "no member has answered a renewal in time";
+    String why = "no member answered the lease renewal in time";
     Status loss = renewal.loss;
     fail(
         renewal,

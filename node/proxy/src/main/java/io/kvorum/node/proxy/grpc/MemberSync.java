@@ -53,12 +53,12 @@ final class MemberSync implements AutoCloseable {
                       MemberListRequest.getDefaultInstance())
                   .getMembersList());
       if (!found.isEmpty() && !found.equals(upstream.members().endpoints())) {
-        LOG.info("the members are others: {}", found);
+        LOG.info("the member list changed: {}", found);
         upstream.members().follow(found);
       }
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
-        LOG.warn("cannot ask who the members are: {}", e.getStatus());
+        LOG.warn("cannot fetch the member list: {}", e.getStatus());
       }
     }
   }

@@ -40,15 +40,22 @@ public final class ProxyMetrics implements MetricsText {
 
   /// @param cachedKeys how many reads are kept
   public ProxyMetrics(DoubleSupplier cachedKeys) {
-    gauge("etcd_grpc_proxy_watchers_coalescing_total", "Watches that share one.", sharedWatchers);
+    gauge(
+        "etcd_grpc_proxy_watchers_coalescing_total",
+        "Client watches that share a watch on a member.",
+        sharedWatchers);
     counter("etcd_grpc_proxy_events_coalescing_total", "Events that were shared.", sharedEvents);
-    gauge("etcd_grpc_proxy_cache_keys_total", "Reads that are kept.", cachedKeys);
-    counter("etcd_grpc_proxy_cache_hits_total", "Reads answered from memory.", cacheHits);
-    counter("etcd_grpc_proxy_cache_misses_total", "Reads not found there.", cacheMisses);
+    gauge("etcd_grpc_proxy_cache_keys_total", "Responses in the cache.", cachedKeys);
+    counter("etcd_grpc_proxy_cache_hits_total", "Cache hits.", cacheHits);
+    counter("etcd_grpc_proxy_cache_misses_total", "Cache misses.", cacheMisses);
     gauge("kvorum_grpc_proxy_watchers", "Watches of clients.", watchers);
     gauge("kvorum_grpc_proxy_upstream_watchers", "Watches on members.", upstreamWatchers);
-    counter("kvorum_grpc_proxy_renewals_asked_total", "Renewals of leases asked.", renewalsAsked);
-    counter("kvorum_grpc_proxy_renewals_sent_total", "Renewals of leases sent on.", renewalsSent);
+    counter(
+        "kvorum_grpc_proxy_renewals_asked_total",
+        "Lease renewals received from clients.",
+        renewalsAsked);
+    counter(
+        "kvorum_grpc_proxy_renewals_sent_total", "Lease renewals sent to members.", renewalsSent);
     ProcessMetrics.register(registry);
   }
 

@@ -10,7 +10,7 @@ final class SharedWatches {
 
   /// What clients are told when watches cannot be carried on for them.
   static final Status LOST =
-      Status.UNAVAILABLE.withDescription("the member that was watched on is lost");
+      Status.UNAVAILABLE.withDescription("lost the member that served the watch");
 
   /// A shared watch may begin so many revisions back. It reads what comes at once, so this bounds
   /// what it can bring that nobody has room for.

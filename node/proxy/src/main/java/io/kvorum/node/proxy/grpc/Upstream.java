@@ -98,7 +98,7 @@ final class Upstream implements AutoCloseable {
     boolean secure = isSecure(endpoints.getFirst(), dialling);
     for (Endpoint endpoint : endpoints) {
       if (isSecure(endpoint, dialling) != secure) {
-        throw configuration("some endpoints are reached by TLS and some are not: " + endpoints);
+        throw configuration("some endpoints use TLS and some do not: " + endpoints);
       }
     }
     return new Upstream(

@@ -159,7 +159,7 @@ public final class TcpGateway implements AutoCloseable {
 
   private void accept(SocketChannel client) {
     if (connections.incrementAndGet() > MAX_CONNECTIONS) {
-      LOG.warn("{} connections are open: one more is refused", MAX_CONNECTIONS);
+      LOG.warn("refusing a connection: {} are already open", MAX_CONNECTIONS);
       var _ = client.close();
     } else {
       var arrival = new Arrival(client, new TcpRelay());
@@ -186,7 +186,11 @@ public final class TcpGateway implements AutoCloseable {
                   if (unknown != null) {
                     failed(arrival, remote, unknown, tries);
                   } else if (own.isMetBy(address)) {
-                    failed(arrival, remote, new ConnectException("it leads back here"), tries);
+                    failed(
+                        arrival,
+                        remote,
+                        new ConnectException("it resolves to this gateway"),
+                        tries);
                   } else {
                     dial(arrival, remote, address, tries);
                   }
@@ -258,9 +262,7 @@ public final class TcpGateway implements AutoCloseable {
     long before = complainedNanos.get();
     if (now - before >= COMPLAINT_NANOS && complainedNanos.compareAndSet(before, now)) {
       LOG.warn(
-          "no socket is left for another connection, of {} that are open: {}",
-          connections.get(),
-          cause.getMessage());
+          "out of sockets with {} connections open: {}", connections.get(), cause.getMessage());
     }
   }
 

@@ -168,7 +168,9 @@ public final class V2Proxy implements AutoCloseable {
     if (!found.peers().equals(peerUrls)) {
       peerUrls = found.peers();
       file.write(peerUrls);
-      LOG.atInfo().addKeyValue("client-urls", found.clients()).log("proxy: the members are others");
+      LOG.atInfo()
+          .addKeyValue("client-urls", found.clients())
+          .log("proxy: the member list changed");
     }
   }
 

@@ -47,7 +47,7 @@ final class KeepAliveProxyTest {
       proxy.skip(Duration.ofSeconds(7));
       Status told = waiting.awaitEnd();
       assertThat(told.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-      assertThat(told.getDescription()).isEqualTo("no member has answered a renewal in time");
+      assertThat(told.getDescription()).isEqualTo("no member answered the lease renewal in time");
       assertThat(other.hasEnded()).isFalse();
     }
   }

@@ -29,120 +29,128 @@ final class ClusteringFlags {
           CLUSTERING,
           PEER_URLS,
           "http://localhost:2380",
-          "Peer URLs of this member, as the other members reach it.");
+          "Peer URLs that the other members use to reach this member.");
   static final Flag<String> AUTO_COMPACTION_RETENTION =
       works(
           "auto-compaction-retention",
           CLUSTERING,
           TEXT,
           "0",
-          "How much history the leader keeps when it compacts by itself: hours or a duration in"
-              + " periodic mode, revisions in revision mode; 0: it does not.");
+          "History that auto compaction keeps: hours or a duration in periodic mode,"
+              + " revisions in revision mode. 0 disables auto compaction.");
   static final Flag<String> AUTO_COMPACTION_MODE =
       works(
           "auto-compaction-mode",
           CLUSTERING,
           choice("periodic", "revision"),
           "periodic",
-          "What --auto-compaction-retention counts: time (periodic) or revisions (revision).");
+          "Unit of --auto-compaction-retention: periodic (time) or revision (number of revisions).");
   static final Flag<String> INITIAL_CLUSTER =
       works(
           "initial-cluster",
           CLUSTERING,
           TEXT,
           "default=http://localhost:2380",
-          "Members of the cluster, as name=peerURL pairs joined by commas; a member with several"
-              + " URLs repeats its name. Not set: this member alone.");
+          "Initial members, as comma-separated name=peerURL pairs. Repeat the name"
+              + " for a member with several URLs. Defaults to this member alone.");
   static final Flag<Optional<URI>> DISCOVERY =
       works(
           "discovery",
           CLUSTERING,
           OPTIONAL_HTTP_URL,
           "",
-          "URL of a token in API v2 of a running cluster or of a discovery service, below which the"
-              + " members of a new cluster find each other; instead of --initial-cluster.");
+          "Discovery URL (API v2) at which the members of a new cluster find each"
+              + " other. Replaces --initial-cluster.");
   static final Flag<Optional<URI>> DISCOVERY_PROXY =
       works(
           "discovery-proxy",
           CLUSTERING,
           OPTIONAL_HTTP_URL,
           "",
-          "HTTP proxy on the way to --discovery.");
+          "HTTP proxy for requests to the --discovery URL.");
   static final Flag<String> DISCOVERY_FALLBACK =
       works(
           "discovery-fallback",
           CLUSTERING,
           choice("exit", "proxy", ""),
           "",
-          "What a member does when --discovery has found enough others: become a proxy of theirs"
-              + " for HTTP (proxy, also when not set) or end (exit).");
+          "What to do if --discovery finds the cluster full: proxy (become an HTTP"
+              + " proxy, the default) or exit.");
   static final Flag<String> DISCOVERY_SRV =
       works(
           "discovery-srv",
           CLUSTERING,
           TEXT,
           "",
-          "Domain whose SRV records _etcd-server-ssl._tcp (https) and _etcd-server._tcp (http) list"
-              + " the members of a new cluster; instead of --initial-cluster.");
+          "Domain whose SRV records _etcd-server-ssl._tcp (https) and"
+              + " _etcd-server._tcp (http) list the members of a new cluster. Replaces"
+              + " --initial-cluster.");
   static final Flag<String> DISCOVERY_SRV_NAME =
       works(
           "discovery-srv-name",
           CLUSTERING,
           TEXT,
           "",
-          "Suffix of these names: NAME makes _etcd-server-ssl-NAME._tcp and"
-              + " _etcd-server-NAME._tcp of them.");
+          "Suffix for the SRV service names: NAME looks up _etcd-server-ssl-NAME._tcp"
+              + " and _etcd-server-NAME._tcp.");
   static final Flag<String> DISCOVERY_TOKEN =
       works(
           "discovery-token",
           CLUSTERING,
           TEXT,
           "",
-          "Token in API v3 of a running cluster, below which the members of a new cluster find each"
-              + " other; needs --discovery-endpoints.");
+          "Discovery token (API v3) under which the members of a new cluster find"
+              + " each other. Requires --discovery-endpoints.");
   static final Flag<List<String>> DISCOVERY_ENDPOINTS =
       works(
           "discovery-endpoints",
           CLUSTERING,
           LIST,
           "",
-          "Members of the running cluster that has --discovery-token: host:port or URLs.");
+          "Endpoints of the discovery service, as host:port or URLs.");
   static final Flag<Duration> DISCOVERY_DIAL_TIMEOUT =
-      discoveryDuration("discovery-dial-timeout", "2s", "Time to connect to one of them.");
+      discoveryDuration(
+          "discovery-dial-timeout", "2s", "Timeout for connecting to the discovery service.");
   static final Flag<Duration> DISCOVERY_REQUEST_TIMEOUT =
-      discoveryDuration("discovery-request-timeout", "5s", "Time for one of them to answer.");
+      discoveryDuration(
+          "discovery-request-timeout", "5s", "Timeout for a request to the discovery service.");
   static final Flag<Duration> DISCOVERY_KEEPALIVE_TIME =
       discoveryDuration(
           "discovery-keepalive-time",
           "2s",
-          "Silence after which a connection to them is probed; ten seconds at least, 0 turns it"
-              + " off.");
+          "Idle time before a keepalive ping to the discovery service; at least 10s."
+              + " 0 disables pings.");
   static final Flag<Duration> DISCOVERY_KEEPALIVE_TIMEOUT =
       discoveryDuration(
-          "discovery-keepalive-timeout", "6s", "Time for the answer to a probe to come.");
+          "discovery-keepalive-timeout",
+          "6s",
+          "Timeout for a keepalive ping to the discovery service.");
   static final Flag<Boolean> DISCOVERY_INSECURE_TRANSPORT =
       works(
           "discovery-insecure-transport",
           CLUSTERING,
           SWITCH,
           "true",
-          "No TLS to --discovery-endpoints that are no URLs, unless a file below asks for it.");
+          "Connect to host:port endpoints of the discovery service without TLS,"
+              + " unless --discovery-cert or --discovery-cacert is set.");
   static final Flag<Boolean> DISCOVERY_INSECURE_SKIP_TLS_VERIFY =
       works(
           "discovery-insecure-skip-tls-verify",
           CLUSTERING,
           SWITCH,
           "false",
-          "Accept any certificate of theirs (for tests).");
+          "Do not verify the discovery service's certificate (for tests only).");
   static final Flag<String> DISCOVERY_CERT =
-      discoveryText("discovery-cert", "PEM file with the certificate shown to them.");
+      discoveryText(
+          "discovery-cert", "PEM file with the client certificate for the discovery service.");
   static final Flag<String> DISCOVERY_KEY =
-      discoveryText("discovery-key", "PEM file with the key of that certificate.");
+      discoveryText("discovery-key", "PEM file with that certificate's private key.");
   static final Flag<String> DISCOVERY_CACERT =
       discoveryText(
-          "discovery-cacert", "PEM file with the authorities that sign their certificates.");
+          "discovery-cacert",
+          "PEM file with the CA certificates that verify the discovery service.");
   static final Flag<String> DISCOVERY_USER =
-      discoveryText("discovery-user", "User of theirs, as name or name:password.");
+      discoveryText("discovery-user", "User for the discovery service, as name or name:password.");
   static final Flag<String> DISCOVERY_PASSWORD =
       discoveryText("discovery-password", "Password of --discovery-user.");
   static final Flag<String> INITIAL_CLUSTER_STATE =
@@ -159,8 +167,8 @@ final class ClusteringFlags {
           CLUSTERING,
           TEXT,
           "etcd-cluster",
-          "Text that makes the ids of this cluster differ from those of another with the same"
-              + " URLs.");
+          "Token that gives this cluster and its members different IDs from another"
+              + " cluster with the same URLs.");
   static final Flag<List<Url>> ADVERTISE_CLIENT_URLS =
       works(
           "advertise-client-urls",
@@ -181,22 +189,22 @@ final class ClusteringFlags {
           CLUSTERING,
           whole(0, 1_000),
           "1",
-          "Learners the cluster may have at a time.");
+          "Maximum number of learners in the cluster.");
   static final Flag<Long> EXPECT_CLUSTER_ID =
       works(
           "expect-cluster-id",
           KVORUM,
           OPTIONAL_ID,
           "",
-          "Refuse to run in any cluster but the one with this id (hexadecimal).");
+          "Refuse to start unless the cluster has this ID (hexadecimal).");
   static final Flag<Long> MAX_FEATURE_LEVEL =
       works(
           "max-feature-level",
           KVORUM,
           whole(0, 1_000),
           "0",
-          "Keep the cluster's feature level from rising above this, so that an older version can"
-              + " still run on its data; 0: no limit.");
+          "Highest feature level that the cluster may reach, so that a rollback to an"
+              + " older version stays possible. 0 means no limit.");
 
   static final List<Flag<?>> ALL =
       List.of(
@@ -224,12 +232,7 @@ final class ClusteringFlags {
           DISCOVERY_USER,
           DISCOVERY_PASSWORD,
           STRICT_RECONFIG_CHECK,
-          noEffect(
-              "pre-vote",
-              CLUSTERING,
-              SWITCH,
-              "true",
-              "a member always asks the others before an election disturbs a leader"),
+          noEffect("pre-vote", CLUSTERING, SWITCH, "true", "pre-vote is always enabled"),
           AUTO_COMPACTION_RETENTION,
           AUTO_COMPACTION_MODE,
           MAX_LEARNERS,

@@ -163,7 +163,7 @@ final class ConfigFile {
     var seen = new HashSet<String>();
     for (NodeTuple pair : object.getValue()) {
       if (pair.getKeyNode() instanceof ScalarNode key && !seen.add(key.getValue())) {
-        String what = "key \"" + key.getValue() + "\" stands there twice";
+        String what = "key \"" + key.getValue() + "\" is given twice";
         if (SpellingSuggestions.of(key.getValue(), known()).wasToGuard()) {
           throw failure(what);
         }
@@ -180,13 +180,13 @@ final class ConfigFile {
     Map<String, String> inner = NESTED.get(key);
     if (inner == null) {
       if (value instanceof Map && FlagTable.find(key) != null) {
-        throw failure(key + ": expected a value, not keys below it");
+        throw failure(key + ": expected a value, not a section");
       }
       set(key, key, value);
     } else if (value instanceof Map<?, ?> object) {
       object.forEach((part, its) -> takeNested(key, inner, String.valueOf(part), its));
     } else if (!isUnset(value)) {
-      throw failure(key + " must hold keys of its own: " + String.join(", ", sorted(inner)));
+      throw failure(key + " must be a section with keys: " + String.join(", ", sorted(inner)));
     }
   }
 

@@ -2,47 +2,46 @@ package io.kvorum.node.runtime.config;
 
 /// How a member's process ends; whoever starts members decides by the number what to do next.
 public enum ExitCode {
-  GRACEFUL(0, "stopped on request: leadership handed over, calls in flight finished", ""),
-  FATAL(1, "bad configuration, or an error that none of the codes below names", ""),
-  UNKNOWN_FLAG(2, "a flag that does not exist", ""),
+  GRACEFUL(0, "stopped on request, after transferring leadership and finishing open calls", ""),
+  FATAL(1, "bad configuration, or an error that has no code of its own", ""),
+  UNKNOWN_FLAG(2, "unknown flag", ""),
   IDENTITY_LOST(
       64,
-      "this member ran before and its data is gone, or the data is another member's:"
-          + " remove the member from the cluster and add a new one",
+      "this member's data is lost, or the data belongs to another member: remove"
+          + " the member from the cluster and add a new one",
       Remedy.REPLACE),
   REMOVED(
       65,
-      "this member was removed from its cluster and never runs again: delete its data",
-      "delete the data directory; add a new member if one is wanted"),
+      "this member was removed from its cluster and cannot run again: delete its data",
+      "delete the data directory; add a new member if you need one"),
   DAMAGED_LOG(
-      66,
-      "the log is damaged before its durable end; the message names file and offset",
-      Remedy.REPLACE),
+      66, "a synced part of the log is damaged; the message names file and offset", Remedy.REPLACE),
   DAMAGED_STATE(
       67, "the data directory or the state database is damaged or missing", Remedy.REPLACE),
   NEWER_DATA(
       68,
-      "log, state or cluster are of a newer version of the program: start that version again",
+      "the data or the cluster needs a newer version of Kvorum: start that version again",
       "start the newer version again; nothing was changed"),
   BROKEN_INSTALLATION(
       69,
-      "a library of the program is missing or cannot be loaded; disk and data are not at fault",
+      "a library is missing or cannot be loaded; the disk and the data are not the cause",
       "use a complete image or package for this machine's platform; keep the data directory"),
   INTERNAL(
       70,
-      "a rule that must always hold does not: a defect of the program",
-      "report it with this log; if it comes again at the next start, " + Remedy.REPLACE),
+      "an internal check failed: this is a bug in Kvorum",
+      "report it with this log; if it happens again at the next start, " + Remedy.REPLACE),
   DISK_FAILED(
       74,
       "the disk refused a write or a sync; nothing was retried",
-      "make room on the disk or replace it, then start the member again; nothing acknowledged is"
-          + " lost unless it says so then");
+      "free disk space or replace the disk, then restart the member; it reports"
+          + " at start if any acknowledged write was lost");
 
   /// Nested, because constants cannot use fields of their own class.
   private static final class Remedy {
     static final String REPLACE =
-        "if a majority of the members is well, remove this member from the cluster, delete its data"
-            + " directory and add a new one; else restore a backup";
+        "if a majority of the members is healthy, remove this member from the"
+            + " cluster, delete its data directory and add a new member; otherwise"
+            + " restore a backup";
   }
 
   private final int code;

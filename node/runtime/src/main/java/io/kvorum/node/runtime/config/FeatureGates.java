@@ -52,9 +52,10 @@ public final class FeatureGates {
   }
 
   static String help() {
-    return "CompactHashCheck (on): compare the states of members after a start and after"
-        + " compactions, as long as that is cheap. InitialCorruptCheck (off): compare before a"
-        + " member that starts serves clients. Fixed: "
+    return "CompactHashCheck (default true) compares the members' data after a start"
+        + " and after compactions, if that is cheap. InitialCorruptCheck (default"
+        + " false) compares it before a starting member serves clients. These gates"
+        + " cannot be changed: "
         + ALL.stream()
             .filter(gate -> !gate.why().isEmpty())
             .map(gate -> gate.name() + "=" + gate.on())

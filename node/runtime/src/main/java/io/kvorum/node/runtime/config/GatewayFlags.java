@@ -18,19 +18,20 @@ final class GatewayFlags {
           CLUSTERING,
           duration(Duration.ofMillis(1)),
           "1m0s",
-          "How often endpoints that failed are tried again.");
+          "Delay before a failed endpoint is tried again.");
   static final Flag<String> TRUSTED_CA_FILE =
       works(
           "trusted-ca-file",
           SECURITY,
           TEXT,
           "",
-          "PEM file with the authorities of members that DNS lists; the JVM's when not set.");
+          "PEM file with the CA certificates that verify members found by DNS."
+              + " Defaults to the JVM's trust store.");
 
   static final FlagList LIST =
       new FlagList(
           "gateway",
-          "Passes TCP connections on to the members, in turn; what fails is left out for a while.",
+          "Forwards TCP connections to the members in turn, and skips failed members for a while.",
           List.of(
               UpstreamFlags.LISTEN_ADDR,
               UpstreamFlags.ENDPOINTS,

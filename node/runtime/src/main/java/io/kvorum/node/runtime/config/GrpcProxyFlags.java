@@ -30,122 +30,129 @@ final class GrpcProxyFlags {
           MEMBER,
           TEXT,
           "127.0.0.1:23790",
-          "Where clients reach this proxy, which the member list names then; with nothing here it"
-              + " names the members themselves.");
+          "Address of this proxy in the member list that clients receive. If empty,"
+              + " clients receive the real members.");
   static final Flag<String> DATA_DIR =
-      works("data-dir", MEMBER, TEXT, "default.proxy", "Folder for what --auto-tls makes.");
+      works(
+          "data-dir",
+          MEMBER,
+          TEXT,
+          "default.proxy",
+          "Directory for the certificate that --auto-tls generates.");
   static final Flag<String> NAMESPACE =
       works(
           "namespace",
           MEMBER,
           TEXT,
           "",
-          "What stands before every key on the members; clients see their keys without it.");
+          "Prefix added to every key. Clients see their keys without it.");
   static final Flag<Long> MAX_SEND_BYTES =
       works(
           "max-send-bytes",
           MEMBER,
           whole(1, Integer.MAX_VALUE),
           "1572864",
-          "The largest request; what stands around it comes on top.");
+          "Maximum size of a request in bytes, without gRPC's overhead.");
   static final Flag<Long> MAX_RECV_BYTES =
       works(
           "max-recv-bytes",
           MEMBER,
           whole(1, Integer.MAX_VALUE),
           "2147483647",
-          "The largest answer of a member.");
+          "Maximum size of a member's response in bytes.");
   static final Flag<Long> MAX_CONCURRENT_STREAMS =
       works(
           "max-concurrent-streams",
           MEMBER,
           whole(1, MAX_UNSIGNED_INT),
           "4294967295",
-          "Calls that a client may have open at a time on one connection.");
+          "Maximum number of concurrent streams on one client connection.");
   static final Flag<Duration> GRPC_KEEPALIVE_MIN_TIME =
       works(
           "grpc-keepalive-min-time",
           MEMBER,
           duration(Duration.ZERO),
           "5s",
-          "A client that pings more often is disconnected.");
+          "Minimum interval between a client's pings. Minimum interval between a"
++ " client's pings. A client that pings more often is disconnected.");
   static final Flag<Duration> GRPC_KEEPALIVE_INTERVAL =
       works(
           "grpc-keepalive-interval",
           MEMBER,
           duration(Duration.ZERO),
           "2h0m0s",
-          "How often a silent client is pinged; 0 never.");
+          "Idle time before a client is pinged. 0 disables pings.");
   static final Flag<Duration> GRPC_KEEPALIVE_TIMEOUT =
       works(
           "grpc-keepalive-timeout",
           MEMBER,
           duration(Duration.ZERO),
           "20s",
-          "How long that ping may stay unanswered.");
+          "Timeout for that ping.");
   static final Flag<Duration> ENDPOINTS_AUTO_SYNC_INTERVAL =
       works(
           "endpoints-auto-sync-interval",
           CLUSTERING,
           duration(Duration.ZERO),
           "0s",
-          "How often the members are asked who they are, to follow them; 0 never.");
+          "Interval at which the endpoints are updated from the member list. 0 disables updates.");
   static final Flag<Duration> DIAL_KEEPALIVE_TIME =
       works(
           "dial-keepalive-time",
           CLUSTERING,
           duration(Duration.ZERO),
           "10s",
-          "How often a silent member is pinged while calls are open, so that one that froze is"
-              + " noticed; 0 never.");
+          "Idle time before a member is pinged while calls are open. 0 disables" + " pings.");
   static final Flag<Duration> DIAL_KEEPALIVE_TIMEOUT =
       works(
           "dial-keepalive-timeout",
           CLUSTERING,
           duration(Duration.ofMillis(1)),
           "20s",
-          "How long that ping may stay unanswered.");
+          "Timeout for that ping.");
   static final Flag<Boolean> PERMIT_WITHOUT_STREAM =
       works(
           "permit-without-stream",
           CLUSTERING,
           SWITCH,
           "false",
-          "Ping members also while no call is open; they must allow it.");
+          "Ping members even while no call is open. The members must allow that.");
   static final Flag<String> RESOLVER_PREFIX =
       works(
           "resolver-prefix",
           CLUSTERING,
           TEXT,
           "",
-          "Key below which the proxies of a cluster register; the member list names all of them"
-              + " then.");
+          "Key prefix under which a cluster's proxies register. The member list then"
+              + " names all registered proxies.");
   static final Flag<Long> RESOLVER_TTL =
       works(
           "resolver-ttl",
           CLUSTERING,
           whole(Integer.MIN_VALUE, Integer.MAX_VALUE),
           "0",
-          "Seconds after which a proxy that is gone is no longer registered.");
+          "Time to live of a proxy's registration, in seconds.");
 
   static final Flag<String> CERT =
-      works("cert", SECURITY, TEXT, "", "PEM file with the certificate shown to members.");
+      works(
+          "cert", SECURITY, TEXT, "", "PEM file with the client certificate presented to members.");
   static final Flag<String> KEY =
-      works("key", SECURITY, TEXT, "", "PEM file with the key of that certificate.");
+      works("key", SECURITY, TEXT, "", "PEM file with that certificate's private key.");
   static final Flag<String> CACERT =
       works(
           "cacert",
           SECURITY,
           TEXT,
           "",
-          "PEM file with the authorities of members; the JVM's when not set.");
+          "PEM file with the CA certificates that verify members. Defaults to the"
+              + " JVM's trust store.");
   static final Flag<Boolean> INSECURE_SKIP_TLS_VERIFY =
       works(
           "insecure-skip-tls-verify",
           SECURITY,
           SWITCH,
           "false",
-          "Encrypt the way to the members without asking who they are.");
+          "Use TLS to the members without verifying their certificates.");
   static final Flag<String> CERT_FILE = SecurityFlags.CERT_FILE;
   static final Flag<String> KEY_FILE = SecurityFlags.KEY_FILE;
   static final Flag<String> TRUSTED_CA_FILE = SecurityFlags.TRUSTED_CA_FILE;
@@ -155,7 +162,7 @@ final class GrpcProxyFlags {
           SECURITY,
           SWITCH,
           "false",
-          "Show clients a certificate that the proxy makes itself, when no file names one.");
+          "Serve clients with a generated self-signed certificate if no certificate file is set.");
   static final Flag<String> CLIENT_CRL_FILE = SecurityFlags.CLIENT_CRL_FILE;
   static final Flag<Long> SELF_SIGNED_CERT_VALIDITY =
       works(
@@ -163,14 +170,14 @@ final class GrpcProxyFlags {
           SECURITY,
           whole(1, 1_000),
           "1",
-          "Years for which a certificate of --auto-tls is valid.");
+          "Validity of the certificate that --auto-tls generates, in years.");
   static final Flag<List<String>> LISTEN_CIPHER_SUITES =
       works(
           "listen-cipher-suites",
           SECURITY,
           LIST,
           "",
-          "Cipher suites of TLS 1.2 towards clients, in the order of preference.");
+          "TLS 1.2 cipher suites for clients, in order of preference.");
   static final Flag<String> TLS_MIN_VERSION = SecurityFlags.TLS_MIN_VERSION;
   static final Flag<String> TLS_MAX_VERSION =
       works(
@@ -178,7 +185,7 @@ final class GrpcProxyFlags {
           SECURITY,
           choice("", "TLS1.2", "TLS1.3"),
           "",
-          "Highest version of TLS; the highest there is when not set.");
+          "Maximum TLS version. Defaults to the newest.");
 
   static final Flag<List<Url>> METRICS_ADDR =
       works(
@@ -186,14 +193,16 @@ final class GrpcProxyFlags {
           MONITORING,
           OPTIONAL_URLS,
           "",
-          "URL of a further listener for health and metrics alone, such as http://127.0.0.1:2381.");
+          "URL of an additional listener that serves only health and metrics, such as"
+              + " http://127.0.0.1:2381.");
   static final Flag<Boolean> DEBUG =
-      works("debug", LOGGING, SWITCH, "false", "Log at the level debug.");
+      works("debug", LOGGING, SWITCH, "false", "Enable debug logging.");
 
   static final FlagList LIST_OF_ALL =
       new FlagList(
           "grpc-proxy",
-          "Serves the API on behalf of members: one watch of theirs for all that watch the same.",
+          "Serves the API in front of the members. Clients that watch the same keys"
+              + " share one watch on a member.",
           List.of(
               UpstreamFlags.LISTEN_ADDR,
               ADVERTISE_CLIENT_URL,
@@ -241,21 +250,20 @@ final class GrpcProxyFlags {
                   LOGGING,
                   SWITCH,
                   "false",
-                  "what gRPC has to say is in the log at the level debug"),
+                  "gRPC's messages are logged at debug level"),
               refused(
                   "experimental-leasing-prefix",
                   MEMBER,
                   TEXT,
                   "",
-                  "keys cannot be leased to a proxy; serializable reads are answered from memory"
-                      + " without it"),
+                  "the proxy has no key leasing; it caches serializable reads without it"),
               refused(
                   "experimental-serializable-ordering",
                   MEMBER,
                   SWITCH,
                   "false",
-                  "members are asked in turn, and one may be behind another; read linearizably, or"
-                      + " name one endpoint")));
+                  "the proxy asks the members in turn, and one may lag behind another; use"
+                      + " linearizable reads, or only one endpoint")));
 
   private GrpcProxyFlags() {}
 }

@@ -83,11 +83,11 @@ final class LegacyFlags {
             MEMBER,
             ValueType.TEXT,
             "",
-            "keys of v2 and of v3 are apart; --enable-v2 serves those of v2"));
+            "v2 and v3 keys are separate; --enable-v2 serves the v2 keys"));
   }
 
   private static <T> Flag<T> ignored(String name, ValueType<T> type, String defaultText) {
-    return Flag.noEffect(name, MEMBER, type, defaultText, "etcd dropped it long ago");
+    return Flag.noEffect(name, MEMBER, type, defaultText, "etcd removed this flag long ago");
   }
 
   private static Flag<String> authority(String name, String successor, String demand) {
@@ -96,7 +96,8 @@ final class LegacyFlags {
         SECURITY,
         ValueType.TEXT,
         "",
-        "etcd dropped it; use --%s, and --%s to ask for certificates".formatted(successor, demand));
+        "etcd removed this flag; use --%s, and --%s to require certificates"
+            .formatted(successor, demand));
   }
 
   private static Flag<?> experimental(String name, FlagGroup group) {

@@ -24,40 +24,35 @@ final class MemberFlags {
   static final Flag<String> NAME =
       works("name", MEMBER, TEXT, "default", "Human-readable name of this member.");
   static final Flag<String> DATA_DIR =
-      works(
-          "data-dir",
-          MEMBER,
-          TEXT,
-          "",
-          "Path of the data directory; ${name}.etcd when it is not set.");
+      works("data-dir", MEMBER, TEXT, "", "Path of the data directory. Defaults to ${name}.etcd.");
   static final Flag<String> WAL_DIR =
       works(
           "wal-dir",
           MEMBER,
           TEXT,
           "",
-          "Path of the log directory; member/log inside the data directory when it is not set.");
+          "Path of the write-ahead log's directory. Defaults to member/log in the data directory.");
   static final Flag<Long> SNAPSHOT_COUNT =
       noEffect(
           "snapshot-count",
           MEMBER,
           whole(1, Long.MAX_VALUE),
           "10000",
-          "the state is flushed by its size, and after 200000 applied entries at the latest");
+          "the state is flushed when it reaches a size limit, or after 200000 applied entries");
   static final Flag<Long> HEARTBEAT_INTERVAL =
       works(
           "heartbeat-interval",
           MEMBER,
           whole(0, MAX_MILLIS),
           "100",
-          "Time in milliseconds between two heartbeats of the leader.");
+          "Interval between the leader's heartbeats, in milliseconds.");
   static final Flag<Long> ELECTION_TIMEOUT =
       works(
           "election-timeout",
           MEMBER,
           whole(0, MAX_MILLIS),
           "1000",
-          "Time in milliseconds without a leader after which a member campaigns.");
+          "Time without a leader before a member starts an election, in milliseconds.");
   static final Flag<Boolean> INITIAL_ELECTION_TICK_ADVANCE =
       works(
           "initial-election-tick-advance",
@@ -71,7 +66,9 @@ final class MemberFlags {
           MEMBER,
           PEER_URLS,
           "http://localhost:2380",
-          "URLs to listen on for other members. An address may stand with both http and https while members change to TLS; it then asks plaintext callers for no certificate.");
+          "URLs to listen on for peer traffic. While a cluster migrates to TLS, list"
+              + " one address with both http and https; plaintext peers then need no"
+              + " certificate.");
   static final Flag<List<Url>> LISTEN_CLIENT_URLS =
       works(
           "listen-client-urls",
@@ -85,21 +82,21 @@ final class MemberFlags {
           MEMBER,
           OPTIONAL_URLS,
           "",
-          "URLs to listen on for HTTP alone; HTTP then leaves the client URLs.");
+          "URLs to listen on for HTTP only. If set, the client URLs serve only gRPC.");
   static final Flag<Boolean> ENABLE_GRPC_GATEWAY =
       works(
           "enable-grpc-gateway",
           MEMBER,
           SWITCH,
           "true",
-          "Serve the API as JSON too, below /v3/ where HTTP is served.");
+          "Also serve the API as JSON over HTTP, under /v3/.");
   static final Flag<Boolean> ENABLE_V2 =
       works(
           "enable-v2",
           MEMBER,
           SWITCH,
           "false",
-          "Serve API v2 of etcd, below /v2/ where HTTP is served: keys, members, statistics.");
+          "Serve etcd's API v2 (keys, members, statistics) over HTTP, under /v2/.");
   static final Flag<Long> QUOTA_BACKEND_BYTES =
       works(
           "quota-backend-bytes",
@@ -114,42 +111,43 @@ final class MemberFlags {
           MEMBER,
           whole(1, Integer.MAX_VALUE),
           "128",
-          "Operations a transaction may hold.");
+          "Maximum number of operations in a transaction.");
   static final Flag<Long> MAX_REQUEST_BYTES =
       works(
           "max-request-bytes",
           MEMBER,
           whole(1, Integer.MAX_VALUE - (1 << 20)),
           "1572864",
-          "Bytes a client's request may have.");
+          "Maximum size of a client request in bytes.");
   static final Flag<Long> MAX_CONCURRENT_STREAMS =
       works(
           "max-concurrent-streams",
           MEMBER,
           whole(1, UINT32_MAX),
           "4294967295",
-          "Calls a client may have open on one connection; at most one for 32 kB of heap.");
+          "Maximum number of concurrent streams on one client connection. The heap"
+              + " limits it too: one stream per 32 kB.");
   static final Flag<Duration> GRPC_KEEPALIVE_MIN_TIME =
       works(
           "grpc-keepalive-min-time",
           MEMBER,
           duration(Duration.ZERO),
           "5s",
-          "Shortest time a client has to wait between two pings.");
+          "Minimum interval between a client's pings.");
   static final Flag<Duration> GRPC_KEEPALIVE_INTERVAL =
       works(
           "grpc-keepalive-interval",
           MEMBER,
           duration(Duration.ZERO),
           "2h",
-          "Time of silence after which a client is pinged; 0 turns it off.");
+          "Idle time before a client is pinged. 0 disables pings.");
   static final Flag<Duration> GRPC_KEEPALIVE_TIMEOUT =
       works(
           "grpc-keepalive-timeout",
           MEMBER,
           duration(Duration.ZERO),
           "20s",
-          "Time a pinged client has to answer; 0 turns it off.");
+          "Timeout for a ping to a client. 0 disables it.");
   static final Flag<Boolean> SOCKET_REUSE_PORT =
       works("socket-reuse-port", MEMBER, SWITCH, "false", "Set SO_REUSEPORT on listeners.");
   static final Flag<String> FEATURE_GATES =
@@ -238,13 +236,13 @@ final class MemberFlags {
               MEMBER,
               duration(PEER_TIMEOUT_MIN),
               "5s",
-              "links between members are judged by heartbeats, see --election-timeout"),
+              "heartbeats detect broken peer connections; see --election-timeout"),
           noEffect(
               "raft-write-timeout",
               MEMBER,
               duration(PEER_TIMEOUT_MIN),
               "5s",
-              "links between members are judged by heartbeats, see --election-timeout"),
+              "heartbeats detect broken peer connections; see --election-timeout"),
           FEATURE_GATES,
           ENABLE_V2,
           noEffect(
@@ -252,8 +250,8 @@ final class MemberFlags {
               MEMBER,
               SWITCH,
               "false",
-              "it helps etcd 3.4 to join a 3.5 cluster; members of Kvorum form clusters of their"
-                  + " own"),
+              "it lets etcd 3.4 join a 3.5 cluster, and Kvorum members do not join etcd"
+                  + " clusters"),
           VERSION,
           CONFIG_FILE);
 

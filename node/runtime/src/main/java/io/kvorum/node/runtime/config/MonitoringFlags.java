@@ -34,7 +34,7 @@ final class MonitoringFlags {
           MONITORING,
           OPTIONAL_URLS,
           "",
-          "More URLs to answer /metrics, /health, /livez and /readyz on.");
+          "Additional URLs that serve /metrics, /health, /livez and /readyz.");
   static final Flag<List<String>> LOG_OUTPUTS =
       works(
           "log-outputs",
@@ -48,21 +48,17 @@ final class MonitoringFlags {
           LOGGING,
           choice("debug", "info", "warn", "error", "dpanic", "panic", "fatal"),
           "info",
-          "Lowest level that is written: debug, info, warn, error, panic or fatal.");
+          "Minimum log level: debug, info, warn, error, panic or fatal.");
   static final Flag<String> LOG_FORMAT =
       works(
-          "log-format",
-          LOGGING,
-          choice("json", "console"),
-          "json",
-          "Form of a log line: json or console.");
+          "log-format", LOGGING, choice("json", "console"), "json", "Log format: json or console.");
   static final Flag<Duration> WARNING_APPLY_DURATION =
       works(
           "warning-apply-duration",
           LOGGING,
           duration(Duration.ZERO),
           "100ms",
-          "Log a warning when applying a batch takes longer.");
+          "Log a warning if applying a batch of entries takes longer than this.");
 
   static final List<Flag<?>> ALL =
       List.of(
@@ -79,7 +75,7 @@ final class MonitoringFlags {
               LOGGING,
               choice("zap", "capnslog"),
               "zap",
-              "lines have the form of 'zap', whatever is asked for"),
+              "log lines always have zap's format"),
           LOG_OUTPUTS,
           LOG_LEVEL,
           LOG_FORMAT,
@@ -97,7 +93,11 @@ final class MonitoringFlags {
                   + " \"compress\": false}",
               "it belongs to --enable-log-rotation"),
           noEffect(
-              "log-package-levels", LOGGING, TEXT, "", "levels are set for all with --log-level"),
+              "log-package-levels",
+              LOGGING,
+              TEXT,
+              "",
+              "--log-level sets the level for all packages"),
           WARNING_APPLY_DURATION,
           noEffect(
               "warning-unary-request-duration",

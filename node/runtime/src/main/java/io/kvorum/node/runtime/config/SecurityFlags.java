@@ -16,132 +16,156 @@ import java.util.List;
 final class SecurityFlags {
 
   static final Flag<String> CERT_FILE =
-      works("cert-file", SECURITY, TEXT, "", "PEM file with the certificate shown to clients.");
+      works(
+          "cert-file",
+          SECURITY,
+          TEXT,
+          "",
+          "PEM file with the server certificate presented to clients.");
   static final Flag<String> KEY_FILE =
-      works("key-file", SECURITY, TEXT, "", "PEM file with the key of that certificate.");
+      works("key-file", SECURITY, TEXT, "", "PEM file with that certificate's private key.");
   static final Flag<Boolean> CLIENT_CERT_AUTH =
-      works("client-cert-auth", SECURITY, SWITCH, "false", "Require certificates of clients.");
+      works("client-cert-auth", SECURITY, SWITCH, "false", "Require client certificates.");
   static final Flag<String> TRUSTED_CA_FILE =
       works(
           "trusted-ca-file",
           SECURITY,
           TEXT,
           "",
-          "PEM file with the authorities of client certificates; setting it requires them.");
+          "PEM file with the CA certificates that verify clients. If set, clients"
+              + " must present a certificate.");
   static final Flag<List<String>> CLIENT_CERT_ALLOWED_HOSTNAME =
       works(
           "client-cert-allowed-hostname",
           SECURITY,
           LIST,
           "",
-          "Host names of which a client's certificate must carry one.");
+          "Allowed host names. A client's certificate must contain one of them.");
   static final Flag<String> CLIENT_CRL_FILE =
       works(
           "client-crl-file",
           SECURITY,
           TEXT,
           "",
-          "File with the revoked certificates of clients; read again on every connection.");
+          "Certificate revocation list for clients. It is reread for every connection.");
   static final Flag<String> PEER_CERT_FILE =
-      works("peer-cert-file", SECURITY, TEXT, "", "PEM file with the certificate shown to peers.");
+      works(
+          "peer-cert-file",
+          SECURITY,
+          TEXT,
+          "",
+          "PEM file with the certificate presented to peers.");
   static final Flag<String> PEER_KEY_FILE =
-      works("peer-key-file", SECURITY, TEXT, "", "PEM file with the key of that certificate.");
+      works("peer-key-file", SECURITY, TEXT, "", "PEM file with that certificate's private key.");
   static final Flag<String> PEER_CLIENT_CERT_FILE =
       works(
           "peer-client-cert-file",
           SECURITY,
           TEXT,
           "",
-          "PEM file with the certificate used when dialling peers; --peer-cert-file when not set.");
+          "PEM file with the client certificate for connections to peers. Defaults to"
+              + " --peer-cert-file.");
   static final Flag<String> PEER_CLIENT_KEY_FILE =
-      works("peer-client-key-file", SECURITY, TEXT, "", "PEM file with the key of that.");
+      works(
+          "peer-client-key-file",
+          SECURITY,
+          TEXT,
+          "",
+          "PEM file with that certificate's private key.");
   static final Flag<Boolean> PEER_CLIENT_CERT_AUTH =
-      works("peer-client-cert-auth", SECURITY, SWITCH, "false", "Require certificates of peers.");
+      works(
+          "peer-client-cert-auth",
+          SECURITY,
+          SWITCH,
+          "false",
+          "Require client certificates from peers.");
   static final Flag<String> PEER_TRUSTED_CA_FILE =
       works(
           "peer-trusted-ca-file",
           SECURITY,
           TEXT,
           "",
-          "PEM file with the authorities of peers' certificates; setting it requires them.");
+          "PEM file with the CA certificates that verify peers. If set, peers must"
+              + " present a certificate.");
   static final Flag<String> PEER_CRL_FILE =
       works(
           "peer-crl-file",
           SECURITY,
           TEXT,
           "",
-          "File with the revoked certificates of peers; read again on every connection.");
+          "Certificate revocation list for peers. It is reread for every connection.");
   static final Flag<List<String>> PEER_CERT_ALLOWED_CN =
       works(
           "peer-cert-allowed-cn",
           SECURITY,
           LIST,
           "",
-          "Common names of which a peer's certificate must carry one.");
+          "Allowed common names. A peer's certificate must have one of them.");
   static final Flag<List<String>> PEER_CERT_ALLOWED_HOSTNAME =
       works(
           "peer-cert-allowed-hostname",
           SECURITY,
           LIST,
           "",
-          "Host names of which a peer's certificate must carry one.");
+          "Allowed host names. A peer's certificate must contain one of them.");
   static final Flag<Boolean> AUTO_TLS =
       works(
           "auto-tls",
           SECURITY,
           SWITCH,
           "false",
-          "Show clients a certificate that the member makes itself, when no file names one.");
+          "Serve clients with a generated self-signed certificate if no certificate file is set.");
   static final Flag<Boolean> PEER_AUTO_TLS =
       works(
           "peer-auto-tls",
           SECURITY,
           SWITCH,
           "false",
-          "Encrypt links between members with certificates they make themselves; nobody is"
-              + " verified.");
+          "Encrypt peer traffic with generated self-signed certificates. Peers are"
+              + " not verified.");
   static final Flag<Long> SELF_SIGNED_CERT_VALIDITY =
       works(
           "self-signed-cert-validity",
           SECURITY,
           whole(1, 1_000),
           "1",
-          "Years for which certificates of --auto-tls and --peer-auto-tls are valid.");
+          "Validity of the certificates that --auto-tls and --peer-auto-tls generate, in years.");
   static final Flag<List<String>> CIPHER_SUITES =
       works(
           "cipher-suites",
           SECURITY,
           LIST,
           "",
-          "Cipher suites of TLS 1.2 in the order of preference; the JVM's when not set.");
+          "TLS 1.2 cipher suites, in order of preference. Defaults to the JVM's.");
   static final Flag<String> TLS_MIN_VERSION =
       works(
           "tls-min-version",
           SECURITY,
           choice("TLS1.2", "TLS1.3"),
           "TLS1.2",
-          "Lowest version of TLS: TLS1.2 or TLS1.3.");
+          "Minimum TLS version: TLS1.2 or TLS1.3.");
   static final Flag<String> TLS_MAX_VERSION =
       works(
           "tls-max-version",
           SECURITY,
           choice("", "TLS1.2", "TLS1.3"),
           "",
-          "Highest version of TLS: TLS1.2 or TLS1.3; the highest there is when not set.");
+          "Maximum TLS version: TLS1.2 or TLS1.3. Defaults to the newest.");
   static final Flag<List<String>> CORS =
       works(
           "cors",
           SECURITY,
           LIST,
           "*",
-          "Origins of web pages that may read what this member answers over HTTP; * means all.");
+          "Origins allowed for cross-origin requests (CORS). * allows all.");
   static final Flag<List<String>> HOST_WHITELIST =
       works(
           "host-whitelist",
           SECURITY,
           LIST,
           "*",
-          "Host names that plaintext HTTP requests may ask for; * and nothing mean all.");
+          "Allowed values of the Host header in plaintext HTTP requests. * or an"
+              + " empty list allows all.");
 
   static final Flag<String> AUTH_TOKEN =
       works(
@@ -149,21 +173,21 @@ final class SecurityFlags {
           AUTH,
           TEXT,
           "simple",
-          "Tokens of users: simple, or jwt,sign-method=METHOD,pub-key=FILE,priv-key=FILE,ttl=5m.");
+          "Type of auth token: simple, or jwt,sign-method=METHOD,pub-key=FILE,priv-key=FILE,ttl=5m.");
   static final Flag<Long> BCRYPT_COST =
       works(
           "bcrypt-cost",
           AUTH,
           whole(4, 31),
           "10",
-          "Work of one password hash: each step more doubles it.");
+          "Cost of the bcrypt password hash. Each step doubles the work.");
   static final Flag<Long> AUTH_TOKEN_TTL =
       works(
           "auth-token-ttl",
           AUTH,
           whole(0, Integer.MAX_VALUE),
           "300",
-          "Seconds that a simple token lives unused; 0 means 300.");
+          "Seconds after which an unused simple token expires. 0 means 300.");
 
   static final List<Flag<?>> ALL =
       List.of(
@@ -194,7 +218,7 @@ final class SecurityFlags {
               SECURITY,
               SWITCH,
               "false",
-              "addresses in peers' client certificates are not compared with where they dial from"),
+              "a peer's source address is never checked against its certificate"),
           CIPHER_SUITES,
           CORS,
           HOST_WHITELIST,

@@ -33,8 +33,8 @@ public final class StartFailure extends RuntimeException {
     // Netty tells the same by an exception and in words of its own.
     String remedy =
         cause instanceof BindException || why.contains("in use") || why.contains("assign requested")
-            ? "; an address there must be one of this machine, and its port free: end the process"
-                + " that listens, or choose another"
+            ? "; the address must belong to this machine and the port must be free: stop"
+                + " the process that uses it, or choose another port"
             : "";
     return configuration("cannot listen on " + where + ": " + why + remedy);
   }

@@ -16,8 +16,7 @@ import java.util.List;
 /// The flags that tune the store, and those of etcd that a member rightly refuses.
 final class StoreFlags {
 
-  private static final String OWN_COMPACTION =
-      "the pace of a compaction follows the load, it has no fixed steps";
+  private static final String OWN_COMPACTION = "compaction adapts its pace to the load";
 
   static final Flag<Duration> WATCH_PROGRESS_NOTIFY_INTERVAL =
       works(
@@ -25,14 +24,14 @@ final class StoreFlags {
           STORE,
           duration(Duration.ZERO),
           "10m",
-          "Time after which an idle watch that asked for progress is told the revision.");
+          "Interval between progress notifications for idle watches that ask for them.");
   static final Flag<Long> SNAPSHOT_CATCHUP_ENTRIES =
       works(
           "snapshot-catchup-entries",
           STORE,
           whole(0, Integer.MAX_VALUE),
           "5000",
-          "Entries kept in the log behind the flushed state, for followers that lag.");
+          "Number of applied entries kept in the log so that slow followers can catch up.");
 
   static final Flag<Duration> CORRUPT_CHECK_TIME =
       works(
@@ -40,8 +39,8 @@ final class StoreFlags {
           STORE,
           duration(Duration.ZERO),
           "0s",
-          "Time between comparisons of this member's state with the others', beside those that the"
-              + " feature gates stand for; 0 turns them off.");
+          "Interval between periodic corruption checks, which compare the members'"
+              + " data. 0 disables them; the checks of --feature-gates still run.");
 
   static final Flag<String> PROXY =
       works(
@@ -49,21 +48,29 @@ final class StoreFlags {
           V2_PROXY,
           choice("off", "readonly", "on"),
           "off",
-          "Be no member but forward HTTP on the client ports to those that --initial-cluster or"
-              + " --discovery names: all of it (on), or only reading (readonly).");
+          "Run as an HTTP proxy instead of a member, for the cluster that"
+              + " --initial-cluster or --discovery names: off, on or readonly.");
   static final Flag<Long> PROXY_FAILURE_WAIT =
       proxyMillis(
-          "proxy-failure-wait", "5000", "Milliseconds in which a member that failed is not asked.");
+          "proxy-failure-wait",
+          "5000",
+          "Time for which the proxy skips a failed member, in milliseconds.");
   static final Flag<Long> PROXY_REFRESH_INTERVAL =
       proxyMillis(
-          "proxy-refresh-interval", "30000", "Milliseconds between looking who the members are.");
+          "proxy-refresh-interval",
+          "30000",
+          "Interval at which the proxy refreshes the member list, in milliseconds.");
   static final Flag<Long> PROXY_DIAL_TIMEOUT =
-      proxyMillis("proxy-dial-timeout", "1000", "Milliseconds for a connection to a member.");
+      proxyMillis(
+          "proxy-dial-timeout",
+          "1000",
+          "Timeout for the proxy to connect to a member, in milliseconds.");
   static final Flag<Long> PROXY_READ_TIMEOUT =
       proxyMillis(
           "proxy-read-timeout",
           "0",
-          "Milliseconds for a member to begin its answer; 0: as long as it takes.");
+          "Timeout for a member to start its response to the proxy, in milliseconds."
+              + " 0 means no timeout.");
 
   static final Flag<Boolean> FORCE_NEW_CLUSTER =
       works(
@@ -71,8 +78,8 @@ final class StoreFlags {
           UNSAFE,
           SWITCH,
           "false",
-          "Go on as the only member, with all data, when the others are lost for good. No effect"
-              + " while one of them answers.");
+          "Restart as a one-member cluster with all data, after the other members are"
+              + " permanently lost. Ignored while one of them still responds.");
 
   static final List<Flag<?>> ALL =
       List.of(
@@ -82,7 +89,8 @@ final class StoreFlags {
               STORE,
               duration(Duration.ZERO),
               "1m",
-              "after a compaction members compare as soon as that is cheap, see --feature-gates"),
+              "the members compare hashes after a compaction as soon as that is cheap;"
+                  + " see --feature-gates"),
           noEffect(
               "compaction-batch-limit", STORE, whole(0, Integer.MAX_VALUE), "1000", OWN_COMPACTION),
           noEffect(
@@ -93,7 +101,7 @@ final class StoreFlags {
               STORE,
               whole(0, Integer.MAX_VALUE),
               "0",
-              "the state database gives space back by itself"),
+              "the state database frees space automatically"),
           noEffect(
               "downgrade-check-time",
               STORE,
@@ -110,7 +118,7 @@ final class StoreFlags {
               V2_PROXY,
               whole(0, Integer.MAX_VALUE),
               "5000",
-              "a request goes to a member whole"),
+              "the proxy sends each request in one piece"),
           PROXY_READ_TIMEOUT,
           FORCE_NEW_CLUSTER,
           noEffect(

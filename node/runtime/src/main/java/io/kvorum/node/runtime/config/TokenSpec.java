@@ -30,7 +30,8 @@ public sealed interface TokenSpec {
     for (String part : List.of(parts).subList(1, parts.length)) {
       int equals = part.indexOf('=');
       if (equals < 0 || !OPTIONS.contains(part.substring(0, equals))) {
-        throw failure(text, "'" + part + "' is no option; there are " + String.join(", ", OPTIONS));
+        throw failure(
+            text, "'" + part + "' is not an option; the options are " + String.join(", ", OPTIONS));
       }
       if (options.put(part.substring(0, equals), part.substring(equals + 1)) != null) {
         throw failure(text, "'" + part.substring(0, equals) + "' is given twice");
@@ -47,7 +48,7 @@ public sealed interface TokenSpec {
     String publicKey = options.getOrDefault("pub-key", "");
     String privateKey = options.getOrDefault("priv-key", "");
     if (publicKey.isEmpty() && privateKey.isEmpty()) {
-      throw failure(text, "a key is needed: pub-key to check tokens, priv-key to give them out");
+      throw failure(text, "a key is required: pub-key to verify tokens, priv-key to issue them");
     }
     if (method.family() == SignMethod.Family.HMAC && privateKey.isEmpty()) {
       throw failure(text, "the secret of " + name + " is named by priv-key");

@@ -21,7 +21,7 @@ final class UpstreamFlags {
           CLUSTERING,
           LIST,
           "127.0.0.1:2379",
-          "Where the members serve clients, separated by commas.");
+          "Comma-separated client endpoints of the members.");
   static final Flag<String> DISCOVERY_SRV =
       works(
           "discovery-srv",
@@ -30,20 +30,14 @@ final class UpstreamFlags {
           "",
           "Domain whose SRV records list the members, instead of --endpoints.");
   static final Flag<String> DISCOVERY_SRV_NAME =
-      works(
-          "discovery-srv-name",
-          CLUSTERING,
-          TEXT,
-          "",
-          "What stands behind the usual names of these records.");
+      works("discovery-srv-name", CLUSTERING, TEXT, "", "Suffix for the SRV service names.");
   static final Flag<Boolean> INSECURE_DISCOVERY =
       works(
           "insecure-discovery",
           CLUSTERING,
           SWITCH,
           "false",
-          "Take also members that DNS lists without TLS, and those whose certificates do not"
-              + " hold.");
+          "Also accept SRV records of members without TLS or with invalid" + " certificates.");
 
   private UpstreamFlags() {}
 }

@@ -20,7 +20,7 @@ public record Url(String text, String scheme, String host, int port) implements 
     Url url = parseAny(given);
     if (url.isUnix()) {
       throw new IllegalArgumentException(
-          "members don't meet on unix sockets, use http://127.0.0.1:<port>: " + url);
+          "peer URLs cannot be unix sockets, use http://127.0.0.1:<port>: " + url);
     }
     return url;
   }
@@ -35,7 +35,7 @@ public record Url(String text, String scheme, String host, int port) implements 
       case "unix", "unixs" -> {
         if (rest.isEmpty()) {
           throw new IllegalArgumentException(
-              "URL names no file, as unix:///run/kvorum.sock: " + text);
+              "URL must name a socket file, such as unix:///run/kvorum.sock: " + text);
         }
         yield new Url(text, scheme, rest, 0);
       }
@@ -130,7 +130,7 @@ public record Url(String text, String scheme, String host, int port) implements 
     String bare = opened && host.endsWith("]") ? host.substring(1, host.length() - 1) : host;
     if (bare.indexOf('[') >= 0 || bare.indexOf(']') >= 0 || (!opened && bare.indexOf(':') >= 0)) {
       throw new IllegalArgumentException(
-          "URL address does not have the form \"host:port\" (an IPv6 address stands in brackets): "
+          "URL address does not have the form \"host:port\" (put an IPv6 address in brackets): "
               + text);
     }
     return bare;

@@ -78,8 +78,9 @@ public final class ConnectionLimit {
     long last = complainedNanos.get();
     if (now - last >= COMPLAINT_NANOS && complainedNanos.compareAndSet(last, now)) {
       LOG.warn(
-          "refusing connections of {}: {} are open, more would take files or memory that the"
-              + " store needs; raise the limit of open files (ulimit -n, LimitNOFILE) or of memory",
+          "refusing connections of {}: {} are open, and more would use up file"
+              + " descriptors or memory that the store needs; raise the limit of open files"
+              + " (ulimit -n, LimitNOFILE) or of memory",
           whose,
           most);
     }

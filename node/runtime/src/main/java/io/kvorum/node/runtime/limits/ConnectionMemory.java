@@ -68,8 +68,9 @@ public final class ConnectionMemory {
       var largest = Collections.max(reports.entrySet(), Map.Entry.comparingByValue());
       Channel connection = largest.getKey().connection;
       log.warn(
-          ("closing the connection of %s: its streams, requests and unread answers take %d KiB of"
-                  + " the %d MiB for all connections; mend that client or raise the memory limit")
+          ("closing the connection of %s: its streams, requests and unread responses"
+                  + " use %d KiB of the %d MiB for all connections; fix that client or raise"
+                  + " the memory limit")
               .formatted(connection.remoteAddress(), largest.getValue() >> 10, capacity >> 20));
       forget(largest.getKey());
       // Past its handlers, which would wait for its streams to end.

@@ -23,7 +23,7 @@ public final class UnixDatagram {
     try {
       ByteBuffer bytes = ByteBuffer.allocateDirect(message.length).put(message);
       if (socket.sendToDomainSocket(bytes, 0, message.length, path) < message.length) {
-        throw new IOException("too many messages wait there");
+        throw new IOException("the socket's queue is full");
       }
     } finally {
       socket.close();

@@ -46,7 +46,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
         extensive
             ? Histogram.builder()
                 .name("grpc_server_handling_seconds")
-                .help("Time from the start of a call to its end.")
+                .help("Duration of gRPC calls.")
                 .labelNames(LABELS)
                 .classicOnly()
                 .classicUpperBounds(SECONDS)

@@ -75,7 +75,7 @@ public record Listener(String name, SocketAddress address, boolean plain, boolea
     }
     int mode = (int) Files.getAttribute(file, "unix:mode", LinkOption.NOFOLLOW_LINKS);
     if ((mode & FILE_TYPE) != SOCKET) {
-      throw new BindException("the file is there and is no socket");
+      throw new BindException("the file exists and is not a socket");
     }
     try (var client = SocketChannel.open(StandardProtocolFamily.UNIX)) {
       client.connect(address);

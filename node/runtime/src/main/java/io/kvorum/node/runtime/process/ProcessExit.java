@@ -44,7 +44,7 @@ public final class ProcessExit {
   /// Bounds the graceful stop that a first signal asks for. A second signal stops at once.
   public static void onStopSignal(boolean first, int signal) {
     if (!first) {
-      now(SIGNAL_BASE + signal, "asked to stop again: stopping at once");
+      now(SIGNAL_BASE + signal, "received a second signal; stopping immediately");
     }
     atLatest(ExitCode.FATAL);
   }
@@ -83,7 +83,9 @@ public final class ProcessExit {
 
   /// Ends the process with this code unless it has ended by itself in time.
   public static void atLatest(ExitCode code) {
-    in(CLOSING_NANOS, () -> now(code.code(), "the stop took too long: stopping at once"));
+    in(
+        CLOSING_NANOS,
+        () -> now(code.code(), "graceful shutdown took too long; stopping immediately"));
   }
 
   private static void in(long nanos, Runnable end) {

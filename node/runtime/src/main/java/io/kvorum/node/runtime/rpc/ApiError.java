@@ -69,13 +69,13 @@ public enum ApiError {
   /// The answer alone takes more memory than all answers together may.
   ANSWER_TOO_LARGE(
       Status.Code.RESOURCE_EXHAUSTED,
-      "kvorum: the answer is too large for this member's memory, read the range in pages by limit"
-          + " or with RangeStream"),
+      "kvorum: the response is too large for this member's memory; read the range"
+          + " in pages with a limit, or use RangeStream"),
   /// As above, of a request that has changed keys.
   ANSWER_LEFT_OUT(
       Status.Code.RESOURCE_EXHAUSTED,
-      "kvorum: the request was applied, but its answer is too large for this member's memory,"
-          + " read apart from writing, in pages"),
+      "kvorum: the request was applied, but its response is too large for this"
+          + " member's memory; read the keys separately, in pages"),
 
   WRONG_DOWNGRADE_FORMAT(
       Status.Code.INVALID_ARGUMENT, "etcdserver: wrong downgrade target version format"),
@@ -121,7 +121,7 @@ public enum ApiError {
   LEADER_FIELD_MISSING(Status.Code.UNKNOWN, "\"leader\" field must be provided"),
 
   /// What the log takes from nobody.
-  UNREADABLE(Status.Code.INVALID_ARGUMENT, "kvorum: the request makes no command for the log"),
+  UNREADABLE(Status.Code.INVALID_ARGUMENT, "kvorum: the request cannot be encoded as a log entry"),
 
   /// A command that members of before this version could not carry out.
   FEATURE_LEVEL_TOO_LOW(

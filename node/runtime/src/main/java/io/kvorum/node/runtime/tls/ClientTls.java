@@ -53,8 +53,8 @@ public final class ClientTls {
                 .getFirst());
     if (!name.isEmpty()) {
       throw StartFailure.configuration(
-          ("cert has non empty Common Name (%s): %s;"
-                  + " members would take every client of the proxy for that user")
+          ("cert has non empty Common Name (%s): %s; members would treat every client"
+                  + " of the proxy as that user")
               .formatted(name, files.certificate()));
     }
   }

@@ -41,7 +41,7 @@ final class SelfSigned {
         create(folder, hosts, files.selfSignedYears());
       }
     } catch (IOException | GeneralSecurityException e) {
-      throw configuration("cannot make a certificate in " + folder + ": " + e.getMessage());
+      throw configuration("cannot generate a certificate in " + folder + ": " + e.getMessage());
     }
     return files.withPair(certificate.toString(), key.toString());
   }

@@ -71,7 +71,7 @@ public final class ServerTls {
       rules.check(chain);
       return null;
     } catch (SSLPeerUnverifiedException noCertificate) {
-      return requireCertificate ? "no certificate was shown" : null;
+      return requireCertificate ? "no certificate was presented" : null;
     } catch (CertificateException | ArrayStoreException e) {
       return String.valueOf(e.getMessage());
     }

@@ -151,11 +151,11 @@ final class TlsContextFactory {
     suites.removeAll(unknown);
     if (suites.isEmpty()) {
       throw StartFailure.configuration(
-          "--cipher-suites=%s names no cipher suite of this JVM"
+          "--cipher-suites=%s names no cipher suite that this JVM supports"
               .formatted(String.join(",", unknown)));
     }
     if (!unknown.isEmpty()) {
-      LOG.warn("--cipher-suites: this JVM does not have {}; left out", unknown);
+      LOG.warn("--cipher-suites: ignoring {}, which this JVM does not support", unknown);
     }
     suites.addAll(
         List.of(

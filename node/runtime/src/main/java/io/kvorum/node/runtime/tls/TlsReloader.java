@@ -53,11 +53,11 @@ final class TlsReloader implements Supplier<SslContext> {
     try {
       context = source.get();
       state = seen;
-      log.atInfo().addKeyValue("files", files).log("new TLS files are in use");
+      log.atInfo().addKeyValue("files", files).log("reloaded the TLS files");
     } catch (StartFailure e) {
       log.atWarn()
           .addKeyValue("reason", e.getMessage())
-          .log("new TLS files cannot be used; the ones before stay");
+          .log("the new TLS files cannot be used; keeping the previous ones");
     }
   }
 

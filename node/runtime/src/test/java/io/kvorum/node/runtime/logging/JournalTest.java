@@ -71,7 +71,7 @@ final class JournalTest {
                   UnixDatagram.send(place, new byte[] {1});
                 }
               })
-          .hasMessage("too many messages wait there");
+          .hasMessage("the socket's queue is full");
     } finally {
       busy.close();
     }

@@ -75,7 +75,7 @@ final class JwtKeys {
       if (signing == null) {
         signature().initVerify((PublicKey) verifying);
       } else if (!verify(PROBE, sign(PROBE))) {
-        throw StartFailure.configuration("--auth-token: pub-key and priv-key are no pair");
+        throw StartFailure.configuration("--auth-token: pub-key and priv-key do not match");
       }
     } catch (GeneralSecurityException | IllegalStateException e) {
       throw StartFailure.configuration(

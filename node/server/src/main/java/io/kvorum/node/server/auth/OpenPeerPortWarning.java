@@ -27,10 +27,10 @@ public final class OpenPeerPortWarning implements StateObserver {
     boolean now = view.accounts().enabled();
     if (now && !enabled) {
       LOG.warn(
-          "authentication is enabled, but whoever reaches the peer port can do all that root can:"
-              + " it takes members without certificates; set --peer-cert-file, --peer-key-file,"
-              + " --peer-trusted-ca-file and --peer-client-cert-auth, or let nobody but members"
-              + " reach it");
+          "authentication is enabled, but the peer port requires no certificates, so"
+              + " anyone who reaches it has root's rights; set --peer-cert-file,"
+              + " --peer-key-file, --peer-trusted-ca-file and --peer-client-cert-auth, or"
+              + " restrict the port to members");
     }
     enabled = now;
   }

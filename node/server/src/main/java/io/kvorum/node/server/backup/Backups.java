@@ -60,7 +60,7 @@ public final class Backups {
       view.close();
       call.onError(
           Status.RESOURCE_EXHAUSTED
-              .withDescription("%d backups are being sent already".formatted(MAX_STREAMS))
+              .withDescription("%d backups are already being sent".formatted(MAX_STREAMS))
               .asRuntimeException());
       return;
     }
@@ -78,15 +78,15 @@ public final class Backups {
       String downgrade = DowngradeJob.target(view).orElse("");
       var buckets = new EtcdBuckets(view, StateHolder.cluster(view), apiVersion, downgrade).all();
       BoltImage image = BoltImage.layOut(buckets);
-      LOG.info("sends a backup of {} bytes at revision {}", image.sizeBytes(), view.revision());
+      LOG.info("sending a backup of {} bytes at revision {}", image.sizeBytes(), view.revision());
       var stream = new Stream(call, wakeUp, image.sizeBytes());
       image.writeTo(stream::accept);
       stream.end();
       long took = System.nanoTime() - began;
       timings.took(took);
-      LOG.info("sent it in {} ms", TimeUnit.NANOSECONDS.toMillis(took));
+      LOG.info("sent the backup in {} ms", TimeUnit.NANOSECONDS.toMillis(took));
     } catch (ReaderGoneException gone) {
-      LOG.info("a backup was not taken to its end: {}", gone.getMessage());
+      LOG.info("a backup was not completed: {}", gone.getMessage());
       if (!call.isCancelled()) {
         call.onError(
             Status.DEADLINE_EXCEEDED.withDescription(gone.getMessage()).asRuntimeException());
@@ -159,11 +159,11 @@ public final class Backups {
     private void awaitReader() {
       while (!call.isReady()) {
         if (call.isCancelled()) {
-          throw new ReaderGoneException("cancelled by its reader");
+          throw new ReaderGoneException("the client cancelled it");
         }
         try {
           if (!wakeUp.tryAcquire(STALL_MILLIS, TimeUnit.MILLISECONDS)) {
-            throw new ReaderGoneException("the reader has taken nothing for too long");
+            throw new ReaderGoneException("the client stopped reading");
           }
         } catch (InterruptedException _) {
           Thread.currentThread().interrupt();

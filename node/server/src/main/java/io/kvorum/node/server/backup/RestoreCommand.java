@@ -94,8 +94,8 @@ public final class RestoreCommand {
     boolean markCompacted = isOn("mark-compacted");
     if (bump > 0 != markCompacted) {
       throw StartFailure.configuration(
-          "--bump-revision and --mark-compacted go together: watches of before the restore must"
-              + " end, and no revision may be seen twice");
+          "--bump-revision and --mark-compacted must be set together, so that old"
+              + " watches are cancelled and no revision is reused");
     }
     return new Restore.Options(
         Path.of(files.getFirst()),

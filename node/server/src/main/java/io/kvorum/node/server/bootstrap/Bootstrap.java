@@ -103,8 +103,7 @@ public final class Bootstrap {
               + MemberIds.text(decision.identity().clusterId())
               + ", --expect-cluster-id="
               + MemberIds.text(expected)
-              + " wants another:"
-              + " check --data-dir and the --initial flags");
+              + " expects a different one: check --data-dir and the --initial flags");
     }
     if (directory.stored().isEmpty()) {
       directory.write(
@@ -156,7 +155,7 @@ public final class Bootstrap {
       throw configuration(
           "the data directory "
               + directory.path()
-              + " was begun by member "
+              + " was created by member "
               + MemberIds.text(identity.memberId())
               + " of cluster "
               + MemberIds.text(identity.clusterId())
@@ -367,7 +366,7 @@ public final class Bootstrap {
             .toList();
     return strangers.isEmpty()
         ? "name every member that 'member list' shows"
-        : "leave out %s: the cluster has no member at the URLs given for it"
+        : "remove %s: the cluster has no member with these URLs"
             .formatted(String.join(", ", strangers));
   }
 
@@ -396,7 +395,7 @@ public final class Bootstrap {
               + MemberIds.text(memberId)
               + " was removed from cluster "
               + MemberIds.text(view.clusterId())
-              + " and never comes back: add a new member with 'member add'");
+              + " and cannot rejoin: add a new member with 'member add'");
     }
   }
 

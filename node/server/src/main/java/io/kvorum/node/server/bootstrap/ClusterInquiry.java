@@ -148,7 +148,7 @@ final class ClusterInquiry {
     latest.forEach((name, answer) -> {
       switch (answer) {
         case Answer.Known found -> known.add(found);
-        case Answer.Founding _ -> attempts.add(name + " is about to found a cluster");
+        case Answer.Founding _ -> attempts.add(name + " is still bootstrapping a cluster");
         case Answer.Silent(List<String> tried, _) -> attempts.addAll(tried);
       }
     });

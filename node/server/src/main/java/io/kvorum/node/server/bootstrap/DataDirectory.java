@@ -174,16 +174,15 @@ public final class DataDirectory implements AutoCloseable {
           ExitCode.REMOVED,
           "the member in "
               + member
-              + " was removed from its cluster and never runs again:"
-              + " delete its data directory, and add a new member if one is wanted");
+              + " was removed from its cluster and cannot run again: delete its data"
+              + " directory, and add a new member if you need one");
     }
     if (stored().isEmpty() && (hasLog() || hasState())) {
       throw new StartFailure(
           ExitCode.DAMAGED_STATE,
           "the data directory "
               + member
-              + " holds a log or a state but no IDENTITY file:"
-              + " nobody can tell whose they are");
+              + " holds a log or a state but no IDENTITY file, so their owner is unknown");
     }
   }
 

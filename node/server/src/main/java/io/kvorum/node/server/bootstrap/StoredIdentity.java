@@ -39,8 +39,7 @@ record StoredIdentity(long clusterId, long memberId, Stage stage) {
     if (lines.size() != 4
         || end < 0
         || !lines.get(3).equals("crc32c: " + checksum(text.substring(0, end)))) {
-      throw new StartFailure(
-          ExitCode.DAMAGED_STATE, file + " is damaged: its checksum does not fit its content");
+      throw new StartFailure(ExitCode.DAMAGED_STATE, file + " is damaged: checksum mismatch");
     }
     return new StoredIdentity(
         Long.parseUnsignedLong(value(lines.get(0)), 16),

@@ -211,7 +211,7 @@ public final class StateComparison {
       }
       case HashVerdict.Torn _ ->
           LOG.error(
-              "the members have different states and no majority agrees on one: compare them by"
+              "the members' data differs and no majority agrees: compare them with"
                   + " `endpoint hashkv --cluster`, and restore a backup if none can be trusted");
       case HashVerdict.Unknown _ -> {}
     }
@@ -219,7 +219,7 @@ public final class StateComparison {
   }
 
   private void accuse(MemberId member, Runnable then) {
-    LOG.error("member {} has another state than a majority of the members", member);
+    LOG.error("the data of member {} differs from the majority's", member);
     if (backend.alarms().contains(accusation(member))) {
       then.run();
     } else {
@@ -241,8 +241,6 @@ public final class StateComparison {
   private void end() {
     onDifferent.accept(
         new StoreFailure(
-            StoreFailure.Kind.DAMAGED,
-            "this member has another state than a majority of the members",
-            null));
+            StoreFailure.Kind.DAMAGED, "this member's data differs from the majority's", null));
   }
 }

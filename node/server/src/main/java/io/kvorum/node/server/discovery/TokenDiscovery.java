@@ -93,7 +93,7 @@ public final class TokenDiscovery implements AutoCloseable {
       }
       if (members.size() != seen) {
         seen = members.size();
-        LOG.info("discovery: {} of {} members are there", seen, size);
+        LOG.info("discovery: {} of {} members have registered", seen, size);
       }
       patiently("waiting for the other members", () -> keys.awaitChange(listing.index() + 1));
     }
@@ -138,7 +138,7 @@ public final class TokenDiscovery implements AutoCloseable {
       String name = founder.value().replaceAll("=.*", "");
       if (names.contains(name)) {
         throw configuration(
-            "discovery: found duplicate name: two members call themselves \""
+            "discovery: found duplicate name: two members are named \""
                 + name
                 + "\": give each its own --name, and use a new token");
       }
@@ -167,7 +167,11 @@ public final class TokenDiscovery implements AutoCloseable {
               "discovery: too many retries: " + what + " at " + where + " failed: " + why);
         }
         LOG.warn(
-            "discovery: {} at {} failed, again in {} s: {}", what, where, pause.toSeconds(), why);
+            "discovery: {} at {} failed, retrying in {} s: {}",
+            what,
+            where,
+            pause.toSeconds(),
+            why);
         LockSupport.parkNanos(pause.toNanos());
         pause = pause.multipliedBy(2);
         pause = pause.compareTo(LONGEST_PAUSE) > 0 ? LONGEST_PAUSE : pause;

@@ -62,8 +62,7 @@ final class V2Registry implements DiscoveryBackend {
       throw configuration(
           "discovery: size key not found: there is no "
               + base
-              + "/_config/size: make the token first, as by"
-              + " curl -X PUT "
+              + "/_config/size: create the token first, for example with curl -X PUT "
               + base
               + "/_config/size -d value=3");
     }
@@ -81,7 +80,7 @@ final class V2Registry implements DiscoveryBackend {
             + base
             + "/_config/size holds \""
             + text
-            + "\", no number above 0");
+            + "\", which is not a positive number");
   }
 
   @Override

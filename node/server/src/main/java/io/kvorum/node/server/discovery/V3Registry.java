@@ -120,7 +120,7 @@ final class V3Registry implements DiscoveryBackend {
       throw configuration(
           "discovery: size key not found: there is no "
               + key
-              + ": make the token first, as by etcdctl put "
+              + ": create the token first, for example with etcdctl put "
               + key
               + " 3");
     }
@@ -134,7 +134,11 @@ final class V3Registry implements DiscoveryBackend {
       // Said below.
     }
     throw configuration(
-        "discovery: size key is bad: " + key + " holds \"" + text + "\", no number above 0");
+        "discovery: size key is bad: "
+            + key
+            + " holds \""
+            + text
+            + "\", which is not a positive number");
   }
 
   @Override

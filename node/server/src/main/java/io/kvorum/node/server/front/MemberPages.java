@@ -185,8 +185,8 @@ final class MemberPages implements HttpPages {
   private static HttpAnswer wrongHost() {
     return HttpAnswer.text(
         421,
-        "The Host of this request is not one that this member answers for"
-            + " (--host-whitelist); a web page may be trying to reach it by DNS rebinding.\n");
+        "The Host header of this request is not in --host-whitelist. This may be a"
+            + " DNS rebinding attack.\n");
   }
 
   /// A certificate that names a user counts for gRPC alone: who sends JSON, and believes to be that

@@ -65,10 +65,10 @@ final class AutoCompactor {
     underWay = false;
     if (answer instanceof Answer.Applied(Outcome outcome)
         && (outcome instanceof Outcome.Compacted || outcome instanceof Outcome.RevisionCompacted)) {
-      LOG.info("compacted to revision {} by itself", revision);
+      LOG.info("auto compaction compacted to revision {}", revision);
       compaction.compacted(System.nanoTime(), revision);
     } else {
-      LOG.warn("could not compact to revision {}, tries again: {}", revision, answer);
+      LOG.warn("auto compaction to revision {} failed and will be retried: {}", revision, answer);
     }
   }
 }

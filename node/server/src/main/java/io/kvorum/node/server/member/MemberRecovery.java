@@ -79,14 +79,18 @@ final class MemberRecovery {
     var found = log.recovered();
     found
         .tornTail()
-        .ifPresent(torn -> LOG.info("cut a torn tail of {} at {}", torn.path(), torn.offset()));
+        .ifPresent(torn ->
+            LOG.info(
+                "truncated an incomplete write at the end of {} at {}",
+                torn.path(),
+                torn.offset()));
     KvStateMachine kv = stateHolder.current().kv();
     var applied = new LogPosition(kv.appliedTerm(), kv.appliedIndex());
     Optional<LogPosition> installed = stateHolder.installedAt();
     HardState hardState =
         LogAlignment.align(log, config.folders().log().toString(), applied, installed.orElse(null));
     if (installed.isPresent()) {
-      LOG.info("a snapshot at {} was installed; the log follows it", installed.get());
+      LOG.info("a snapshot at {} was installed; the log restarts after it", installed.get());
       stateHolder.logFollows(installed.get());
     }
     return hardState;

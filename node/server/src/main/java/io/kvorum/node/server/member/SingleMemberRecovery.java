@@ -49,8 +49,8 @@ final class SingleMemberRecovery {
     for (MemberRecord member : cluster.members().values()) {
       if (!member.id().equals(self) && answers(member)) {
         LOG.warn(
-            "--force-new-cluster has no effect: member {} answers at {}; stop it first, if this one"
-                + " shall go on without it",
+            "--force-new-cluster has no effect: member {} answers at {}; stop that"
+                + " member first if this one should continue without it",
             member.id(),
             member.peerUrls());
         return before;
@@ -66,7 +66,9 @@ final class SingleMemberRecovery {
     var after = new HardState(term, self, departures.getLast().index());
     log.append(departures, after);
     log.sync();
-    LOG.warn("this member goes on alone; start it without --force-new-cluster from now on");
+    LOG.warn(
+        "this member now forms a one-member cluster; remove --force-new-cluster"
+            + " before the next start");
     return after;
   }
 

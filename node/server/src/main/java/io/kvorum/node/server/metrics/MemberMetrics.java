@@ -63,12 +63,11 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
 
   public MemberMetrics(boolean extensive, NodeConfig.Comparisons comparisons, Path dataDirectory) {
     grpc = new GrpcMetrics(registry, extensive);
-    logSync =
-        histogram("etcd_disk_wal_fsync_duration_seconds", "Time of a sync of the log to disk.");
+    logSync = histogram("etcd_disk_wal_fsync_duration_seconds", "Latency of log syncs to disk.");
     apply =
         histogram(
             "etcd_disk_backend_commit_duration_seconds",
-            "Time of applying a batch to the state database.");
+            "Latency of applying a batch to the state database.");
     healthAnswers = gauge("etcd_server_health_success", "Times /health answered healthy.");
     healthFailures = gauge("etcd_server_health_failures", "Times /health answered unhealthy.");
     check =
@@ -148,7 +147,8 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     info("kvorum_version", "Version of the product.", "version", Version.product());
     GaugeWithCallback.builder()
         .name("kvorum_feature_level")
-        .help("Feature level of the cluster: versions that know only lower ones can't run in it.")
+        .help(
+            "Feature level of the cluster. Versions that support only lower levels cannot join it.")
         .callback(callback -> withStanding(s -> callback.call(s.featureLevel())))
         .register(registry);
     GaugeWithCallback.builder()
@@ -180,7 +180,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     Gauge features =
         Gauge.builder()
             .name("etcd_server_feature_enabled")
-            .help("Feature gates of etcd, and whether what they stand for is done here.")
+            .help("etcd's feature gates, and whether each is enabled.")
             .labelNames("name", "stage")
             .register(registry);
     FeatureGates.all()
@@ -233,7 +233,9 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     standing("etcd_debugging_mvcc_keys_total", "Keys in the store.", Standing::keys);
     standing("kvorum_raft_term", "Term of the member.", Standing::term);
     standing(
-        "kvorum_raft_committed_index", "Last entry known committed.", Standing::committedIndex);
+        "kvorum_raft_committed_index",
+        "Index of the last committed entry.",
+        Standing::committedIndex);
     standing("kvorum_raft_applied_index", "Last entry applied.", Standing::appliedIndex);
   }
 
@@ -246,7 +248,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     total("etcd_server_leader_changes_seen_total", "Changes of leader seen.", c -> c.leaderChanges);
     total(
         "etcd_server_heartbeat_send_failures_total",
-        "Heartbeats for which there was no connection.",
+        "Heartbeats that could not be sent.",
         c -> c.heartbeatsFailed);
     total("etcd_server_slow_read_indexes_total", "Reads that waited long.", c -> c.readsSlow);
     total("etcd_server_read_indexes_failed_total", "Reads that failed.", c -> c.readsFailed);
@@ -254,7 +256,10 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     total("etcd_debugging_server_lease_expired_total", "Leases expired.", c -> c.leasesExpired);
     total("etcd_debugging_lease_granted_total", "Leases granted.", c -> c.leasesGranted);
     total("etcd_debugging_lease_revoked_total", "Leases revoked.", c -> c.leasesRevoked);
-    total("etcd_debugging_lease_renewed_total", "Renewals by this leader.", c -> c.leasesRenewed);
+    total(
+        "etcd_debugging_lease_renewed_total",
+        "Leases renewed by this leader.",
+        c -> c.leasesRenewed);
     total("etcd_mvcc_put_total", "Puts asked for.", c -> c.puts);
     total("etcd_mvcc_delete_total", "Deletions asked for.", c -> c.deletes);
     total("etcd_mvcc_range_total", "Ranges asked for.", c -> c.ranges);
@@ -280,7 +285,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
               var histogram =
                   HistogramSnapshot.builder()
                       .name("etcd_server_range_duration_seconds")
-                      .help("Time from a range's request to its answer.");
+                      .help("Latency of range requests.");
               member()
                   .map(LocalStatus::counters)
                   .ifPresent(c -> {
@@ -289,22 +294,20 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
                   });
               return histogram.build();
             });
-    timings(
-        "kvorum_write_duration_seconds",
-        "Time from a write's request to its answer.",
-        c -> c.writesAnswered);
-    timings("etcd_disk_backend_snapshot_duration_seconds", "Time of a backup.", c -> c.backups);
+    timings("kvorum_write_duration_seconds", "Latency of write requests.", c -> c.writesAnswered);
+    timings("etcd_disk_backend_snapshot_duration_seconds", "Duration of backups.", c -> c.backups);
     timings(
         "etcd_disk_backend_defrag_duration_seconds",
-        "Time of a defragmentation.",
+        "Duration of defragmentations.",
         c -> c.defragmentations);
-    now("etcd_disk_defrag_inflight", "Whether it is defragmenting.", c -> c.defragmenting);
-    timings("etcd_mvcc_hash_duration_seconds", "Time of hashing everything.", c -> c.hashes);
+    now("etcd_disk_defrag_inflight", "Whether a defragmentation is running.", c -> c.defragmenting);
+    timings(
+        "etcd_mvcc_hash_duration_seconds", "Duration of hashing the whole store.", c -> c.hashes);
     timings(
         "etcd_mvcc_hash_rev_duration_seconds",
-        "Time of hashing the keys up to a revision.",
+        "Duration of hashing the keys up to a revision.",
         c -> c.hashesByRevision);
-    timings("etcd_debugging_lease_ttl_total", "Times to live of leases.", c -> c.leaseLives);
+    timings("etcd_debugging_lease_ttl_total", "TTLs of granted leases.", c -> c.leaseLives);
   }
 
   private void info(String name, String help, String label, String value) {

@@ -53,12 +53,12 @@ final class PeerMetrics {
         peer -> peer.snapshotsReceived);
     single(
         "etcd_network_snapshot_receive_failures",
-        "Snapshots that were not received to their end.",
+        "Snapshots that were not received completely.",
         "From",
         peer -> peer.snapshotsLost);
     CounterWithCallback.builder()
         .name("etcd_network_disconnected_peers_total")
-        .help("Times that a connection was lost.")
+        .help("Peer connections lost.")
         .labelNames("Local", "Remote")
         .callback(callback ->
             each((own, id, peer) -> callback.call(peer.disconnections.doubleValue(), own, id)))
@@ -106,7 +106,7 @@ final class PeerMetrics {
     HistogramSnapshot.Builder histogram =
         HistogramSnapshot.builder()
             .name("etcd_network_peer_round_trip_time_seconds")
-            .help("Time from a leader's heartbeat to its answer.");
+            .help("Round-trip time of the leader's heartbeats.");
     each((_, id, peer) -> histogram.dataPoint(point(peer.roundTrips.read(), Labels.of("To", id))));
     return histogram.build();
   }

@@ -23,7 +23,7 @@ final class BootstrapInterceptor implements ServerInterceptor {
       call.close(Status.UNAUTHENTICATED.withDescription(distrust), new Metadata());
     } else {
       call.close(
-          Status.UNAVAILABLE.withDescription("this member is about to found its cluster"),
+          Status.UNAVAILABLE.withDescription("this member is still bootstrapping its cluster"),
           PeerHeaders.founding(clusterId));
     }
     return new ServerCall.Listener<>() {};

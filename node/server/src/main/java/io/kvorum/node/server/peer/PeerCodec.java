@@ -272,7 +272,7 @@ final class PeerCodec {
           CHANGE_REFUSED,
           SNAPSHOT_FAILED,
           BODY_NOT_SET ->
-          throw new IllegalArgumentException("a letter of an unknown kind");
+          throw new IllegalArgumentException("a peer message of an unknown type");
     };
   }
 
@@ -282,7 +282,7 @@ final class PeerCodec {
       byte[] command = forwarded.toByteArray();
       Optional<String> problem = CommandCodec.problem(command);
       if (problem.isPresent()) {
-        throw new IllegalArgumentException("no command for the log: " + problem.get());
+        throw new IllegalArgumentException("not a valid log command: " + problem.get());
       }
       commands.add(command);
     }

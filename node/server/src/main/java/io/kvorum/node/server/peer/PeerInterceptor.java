@@ -97,7 +97,7 @@ final class PeerInterceptor implements ServerInterceptor {
       if (status.getCode() == Status.Code.INVALID_ARGUMENT
           || status.getCode() == Status.Code.INTERNAL) {
         unreadable.warn(
-            caller(sender, this) + " sent what can't be read: " + status.getDescription());
+            caller(sender, this) + " sent an unreadable message: " + status.getDescription());
       }
       super.close(status, trailers);
     }

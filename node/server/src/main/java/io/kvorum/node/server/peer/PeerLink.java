@@ -152,7 +152,7 @@ final class PeerLink {
     if (announced
         && nowNanos - openedNanos > SILENCE_NANOS
         && nowNanos - heardNanos > SILENCE_NANOS) {
-      LOG.warn("member {} has not been heard for 5 seconds", peer);
+      LOG.warn("no message from member {} for 5 seconds", peer);
       control.restart("silence");
       bulk.restart("silence");
     }
@@ -203,7 +203,7 @@ final class PeerLink {
       if (refusal == Refusal.REMOVED) {
         owner.removedSays(peer);
       } else if (refusal != null && tellsRefusals) {
-        refusals.warn("member " + peer + " refuses this one: " + status.getDescription());
+        refusals.warn("member " + peer + " refuses this member: " + status.getDescription());
       } else if (tellsRefusals && !wasOpen) {
         tellOnce(status);
       }

@@ -16,8 +16,8 @@ final class WrongPortHandler extends HandlerRegistry {
 
   private static final Status ELSEWHERE =
       Status.UNIMPLEMENTED.withDescription(
-          "this port is for members (--listen-peer-urls), which serve clients on another one"
-              + " (--listen-client-urls)");
+          "this is the peer port (--listen-peer-urls); clients must use the client"
+              + " port (--listen-client-urls)");
 
   /// Requests are not read.
   private static final MethodDescriptor.Marshaller<Object> UNREAD =

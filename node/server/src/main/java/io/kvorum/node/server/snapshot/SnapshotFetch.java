@@ -188,11 +188,11 @@ public final class SnapshotFetch {
         try {
           receive(leader, snapshotId, file, channel);
         } catch (StatusRuntimeException broken) {
-          LOG.info("the fetch of {} broke: {}", file.getName(), broken.getStatus());
+          LOG.info("fetching {} failed: {}", file.getName(), broken.getStatus());
         }
         fruitless = channel.size() > before ? 0 : fruitless + 1;
         if (fruitless > MAX_FRUITLESS_ATTEMPTS || closing) {
-          throw new IOException("the fetch of %s does not go on".formatted(file.getName()));
+          throw new IOException("fetching %s makes no progress".formatted(file.getName()));
         }
         if (channel.size() < file.getSize()) {
           Thread.sleep(RETRY_MILLIS);
@@ -222,7 +222,7 @@ public final class SnapshotFetch {
       while (data.hasRemaining()) {
         int written = channel.write(data, channel.size());
         if (written < 0) {
-          throw new IOException("no more could be written of " + file.getName());
+          throw new IOException("cannot write to " + file.getName());
         }
       }
     }
@@ -235,7 +235,9 @@ public final class SnapshotFetch {
               .withDeadlineAfter(OPEN_SECONDS, TimeUnit.SECONDS)
               .closeSnapshot(CloseSnapshotRequest.newBuilder().setSnapshotId(snapshotId).build());
     } catch (StatusRuntimeException unheard) {
-      LOG.info("the leader ends the pinned snapshot by itself: {}", unheard.getStatus());
+      LOG.info(
+          "cannot release the snapshot on the leader, where it will expire: {}",
+          unheard.getStatus());
     }
   }
 

@@ -115,12 +115,12 @@ public final class SnapshotSender implements SnapshotCalls {
     });
     if (sessions.size() >= MAX_SESSIONS) {
       throw Status.RESOURCE_EXHAUSTED
-          .withDescription("%d members fetch snapshots already".formatted(MAX_SESSIONS))
+          .withDescription("%d members are already fetching snapshots".formatted(MAX_SESSIONS))
           .asRuntimeException();
     }
     if (home.current().kv().appliedIndex() < atLeast) {
       throw Status.UNAVAILABLE
-          .withDescription("the state here does not reach entry " + atLeast)
+          .withDescription("this member has not applied entry " + atLeast)
           .asRuntimeException();
     }
     long id = ThreadLocalRandom.current().nextLong();
@@ -128,7 +128,7 @@ public final class SnapshotSender implements SnapshotCalls {
     home.current().store().checkpoint(checkpoint);
     sessions.put(id, new Session(reader, checkpoint));
     counters.peer(reader.value()).snapshotsSent.increment();
-    LOG.info("member {} fetches a snapshot", reader);
+    LOG.info("member {} is fetching a snapshot", reader);
     var manifest = SnapshotManifest.newBuilder().setSnapshotId(id).setFormat(FORMAT);
     for (Path file : files(checkpoint)) {
       manifest.addFiles(

@@ -133,7 +133,7 @@ public final class StateHolder {
     if (old.store().maybeClose(RETIRE_TIMEOUT_MILLIS)) {
       StateFolder.delete(old.path());
     } else {
-      LOG.warn("the replaced state in {} is left for the next start", old.path());
+      LOG.warn("cannot delete the replaced state in {}; the next start will retry", old.path());
     }
   }
 

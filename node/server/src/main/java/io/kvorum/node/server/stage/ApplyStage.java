@@ -209,8 +209,7 @@ public final class ApplyStage {
         answers.answer(caller, answer);
       }
       if (answer instanceof Answer.Applied(Outcome.Unreadable(String reason))) {
-        LOG.warn(
-            "entry {} has no effect, on any member: {}", work.entries().get(i).index(), reason);
+        LOG.warn("entry {} is skipped on every member: {}", work.entries().get(i).index(), reason);
       }
     }
     answers.flush();

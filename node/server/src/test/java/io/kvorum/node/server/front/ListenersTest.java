@@ -81,7 +81,7 @@ final class ListenersTest {
     Files.writeString(clients, "a file of somebody");
     assertThatThrownBy(() -> new FrontFixture("http", "--listen-client-urls=unix://" + clients))
         .isInstanceOf(StartFailure.class)
-        .hasMessageContaining("is no socket");
+        .hasMessageContaining("is not a socket");
     assertThat(clients).hasContent("a file of somebody");
   }
 
@@ -108,7 +108,7 @@ final class ListenersTest {
             .as(flag)
             .isInstanceOf(StartFailure.class)
             .hasMessageContaining("cannot listen on " + url)
-            .hasMessageContaining("end the process that listens, or choose another");
+            .hasMessageContaining("stop the process that uses it, or choose another port");
       }
     }
   }

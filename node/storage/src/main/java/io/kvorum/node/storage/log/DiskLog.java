@@ -94,7 +94,7 @@ public final class DiskLog implements AutoCloseable {
       LOGGER
           .atWarn()
           .addKeyValue("retrySeconds", FULL_DISK_RETRY_SECONDS)
-          .log("no room to prepare the log's next segment: {}", e.getMessage());
+          .log("no disk space for the log's next segment: {}", e.getMessage());
       awaitWork(FULL_DISK_RETRY_SECONDS);
       work.release();
     }

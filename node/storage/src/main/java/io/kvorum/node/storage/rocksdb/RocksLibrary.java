@@ -67,8 +67,8 @@ final class RocksLibrary {
               + System.getProperty("java.io.tmpdir")
               + ": "
               + e.getMessage()
-              + "; it must be writable, not mounted noexec, and have 20 MB of room; another one is"
-              + " named by JAVA_TOOL_OPTIONS=-Djava.io.tmpdir=FOLDER");
+              + "; it must be writable, not mounted noexec, and have 20 MB free; choose"
+              + " another with JAVA_TOOL_OPTIONS=-Djava.io.tmpdir=FOLDER");
     }
   }
 
