@@ -1,34 +1,30 @@
 package io.kvorum.bench;
 
 import io.kvorum.bench.cli.CompareCommand;
-import io.kvorum.bench.cli.KeepAliveCommand;
-import io.kvorum.bench.cli.LockCommand;
+import io.kvorum.bench.cli.LoadCommands;
 import io.kvorum.bench.cli.MicroCommand;
-import io.kvorum.bench.cli.MixedCommand;
-import io.kvorum.bench.cli.PutCommand;
-import io.kvorum.bench.cli.RangeCommand;
-import io.kvorum.bench.cli.TxnLoadCommand;
-import io.kvorum.bench.cli.WatchLoadCommand;
 import io.kvorum.bench.load.LibraryLogging;
 import java.util.Objects;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ParameterException;
 
-/// `kvorum bench`: load for a cluster that speaks etcd's API, and the comparison with etcd.
+/// The entry point of `kvorum bench`.
 @Command(
     name = "kvorum bench",
-    description =
-        "Makes load on a cluster that speaks the etcd v3 API, and compares Kvorum with etcd.",
+    description = "Generates load through the etcd v3 API, and compares Kvorum with etcd.",
+    scope = CommandLine.ScopeType.INHERIT,
     mixinStandardHelpOptions = true,
+    showDefaultValues = true,
+    sortOptions = false,
     subcommands = {
-      PutCommand.class,
-      RangeCommand.class,
-      TxnLoadCommand.class,
-      MixedCommand.class,
-      WatchLoadCommand.class,
-      KeepAliveCommand.class,
-      LockCommand.class,
+      LoadCommands.Put.class,
+      LoadCommands.Range.class,
+      LoadCommands.Txn.class,
+      LoadCommands.Mixed.class,
+      LoadCommands.Watch.class,
+      LoadCommands.KeepAlive.class,
+      LoadCommands.Lock.class,
       CompareCommand.class,
       MicroCommand.class
     })
@@ -58,13 +54,11 @@ public final class Main {
     command.getSubcommands().values().forEach(each -> showVersion(each, version));
   }
 
-  /// One line, and where to read on: the whole help would hide it.
+  /// Prints one line. The full usage text would bury the error.
   private static int wrongUsage(ParameterException failure) {
     CommandLine command = failure.getCommandLine();
     String name = command.getCommandSpec().qualifiedName();
-    command
-        .getErr()
-        .println(name + ": " + failure.getMessage() + "; ./" + name + " --help tells more");
+    command.getErr().println(name + ": " + failure.getMessage() + "; see ./" + name + " --help");
     return 2;
   }
 

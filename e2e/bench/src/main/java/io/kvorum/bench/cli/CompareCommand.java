@@ -1,5 +1,7 @@
 package io.kvorum.bench.cli;
 
+import static io.kvorum.bench.cli.LoadOptions.checkPositive;
+
 import io.kvorum.bench.cluster.SystemUnderTest;
 import io.kvorum.bench.compare.ComparisonConfig;
 import io.kvorum.bench.compare.ComparisonResults;
@@ -16,6 +18,8 @@ import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Visibility;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /// `bench compare`.
@@ -24,25 +28,15 @@ import picocli.CommandLine.Option;
     description = {
       "Compares Kvorum with etcd side by side.",
       "",
-      "Both run on this machine with the same flags under the same load. In each round every system"
-          + " gets fresh clusters in turn, below one",
-      "folder; all of it is stopped and removed at the end, also on Ctrl-C. The whole table takes"
-          + " some 25 minutes on two processors.",
-      "Figures are medians over the rounds; a ratio is to the first system, with the lowest and"
-          + " highest of the rounds; what a ratio should be",
-      "stands beside it, and what is not reached is marked and listed at the end.",
+      "Both run on this machine with the same flags and load. Each round starts new clusters, which are removed afterwards, also on Ctrl-C. A full run takes about 25 minutes on two cores.",
       "",
-      "Cases: put, range (linearizable: range-l, serializable: range-s, at rest and right after"
-          + " puts), txn, mixed, lease, watch,",
-      "loaded (many keys in one member: load, memory, paging, snapshot, restarts), catch-up (a"
-          + " fourth member), failover, start; memory (over minutes of puts) only when it is named.",
+      "The table shows medians over the rounds, the ratio to the first system with its range, and the target for that ratio. Missed targets are listed at the end.",
       "",
-      "  bench compare --systems etcd,etcd           checks the bench itself: ratios near 1",
-      "  bench compare --members 1 --cases put --clients 100 --rounds 5",
-      ""
-    },
-    mixinStandardHelpOptions = true,
-    sortOptions = false)
+      "Cases: put, range (linearizable and serializable, at rest and right after puts), txn, mixed, lease, watch, loaded (one large member: load, memory, paging, snapshot, restarts), catch-up (adding a fourth member), failover, start, and memory (minutes of puts).",
+      "",
+      "  bench compare --systems etcd,etcd    self-check: ratios should be near 1",
+      "  bench compare --members 1 --cases put --clients 100 --rounds 5"
+    })
 public final class CompareCommand implements Callable<Integer> {
 
   private static final long FULL_KEYS = 10_000_000;
@@ -52,7 +46,7 @@ public final class CompareCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "SYSTEM",
       defaultValue = "etcd,kvorum",
-      description = "etcd, kvorum, or NAME=PROGRAM. Default: ${DEFAULT-VALUE}.")
+      description = "etcd, kvorum or NAME=PROGRAM. The first is the baseline.")
   List<String> systems = List.of();
 
   @Option(
@@ -60,133 +54,99 @@ public final class CompareCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "N",
       defaultValue = "1,3",
-      description = "Sizes of the clusters. Default: ${DEFAULT-VALUE}.")
+      description = "Cluster sizes.")
   List<Integer> members = List.of();
 
   @Option(
       names = "--cases",
       split = ",",
       paramLabel = "CASE",
-      description = "Only these. Default: all.")
+      showDefaultValue = Visibility.NEVER,
+      description = "Run only these cases. Default: all except memory.")
   List<String> cases = List.of();
 
-  @Option(names = "--full", description = "Load ten million keys, too; takes most of an hour more.")
+  @Option(names = "--full", description = "Also load ten million keys (up to an hour more).")
   boolean full;
 
   @Option(
       names = "--loaded-keys",
       paramLabel = "N",
-      defaultValue = "1000000",
-      description = "Keys of the cases loaded and catch-up. Default: ${DEFAULT-VALUE}.")
-  long loadedKeys;
+      description = "Keys in the cases loaded and catch-up.")
+  long loadedKeys = 1_000_000;
 
-  @Option(
-      names = "--watchers",
-      paramLabel = "N",
-      defaultValue = "1000",
-      description = "Watchers of the case watch. Default: ${DEFAULT-VALUE}.")
-  int watchers;
+  @Option(names = "--watchers", paramLabel = "N", description = "Watchers in the case watch.")
+  int watchers = 1000;
 
   @Option(
       names = "--clients",
       split = ",",
       paramLabel = "N",
       defaultValue = "1,100,1000",
-      description = "Numbers of clients. Default: ${DEFAULT-VALUE}.")
+      description = "Numbers of clients.")
   List<Integer> clients = List.of();
 
-  @Option(
-      names = "--clients-per-conn",
-      defaultValue = "10",
-      description = "Clients that share a connection. Default: ${DEFAULT-VALUE}.")
-  int clientsPerConnection;
+  @Option(names = "--clients-per-conn", description = "Clients per connection.")
+  int clientsPerConnection = 10;
 
-  @Option(names = "--rounds", defaultValue = "2", description = "Default: ${DEFAULT-VALUE}.")
-  int rounds;
+  @Option(names = "--rounds", description = "Number of rounds.")
+  int rounds = 2;
 
   @Option(
       names = "--within",
       paramLabel = "MINUTES",
-      defaultValue = "25",
       description =
-          "The first round is whole; what would end later than this is left out of the others."
-              + " Default: ${DEFAULT-VALUE}.")
-  int withinMinutes;
+          "Time budget. The first round always completes; later rounds skip what does not fit.")
+  int withinMinutes = 25;
 
   @Option(
       names = "--settle",
       paramLabel = "SECONDS",
-      defaultValue = "12",
-      description =
-          "Puts and reads of 100 clients on every fresh cluster before its first case, and time"
-              + " to come to rest; 0 measures programs that have just started. Default:"
-              + " ${DEFAULT-VALUE}.")
-  double settleSeconds;
+      description = "Warm-up load on each new cluster; 0 measures servers right after their start.")
+  double settleSeconds = 12;
 
   @Option(
       names = "--warm-up",
       paramLabel = "SECONDS",
-      defaultValue = "1",
-      description = "Load before each measured run. Default: ${DEFAULT-VALUE}.")
-  double warmUpSeconds;
+      description = "Load before each measured run.")
+  double warmUpSeconds = 1;
 
   @Option(
       names = "--duration",
       paramLabel = "SECONDS",
-      defaultValue = "3",
-      description = "Length of each measured run. Default: ${DEFAULT-VALUE}.")
-  double durationSeconds;
+      description = "Length of each measured run.")
+  double durationSeconds = 3;
 
   @Option(
       names = "--pause",
       paramLabel = "SECONDS",
-      defaultValue = "2",
-      description = "Between puts and reads at rest. Default: ${DEFAULT-VALUE}.")
-  double pauseSeconds;
+      description = "Pause between puts and reads at rest.")
+  double pauseSeconds = 2;
 
-  @Option(
-      names = "--trials",
-      paramLabel = "N",
-      defaultValue = "3",
-      description = "Starts and failovers of each round. Default: ${DEFAULT-VALUE}.")
-  int trials;
+  @Option(names = "--trials", paramLabel = "N", description = "Starts and failovers per round.")
+  int trials = 3;
 
   @Option(
       names = "--memory-minutes",
       paramLabel = "MINUTES",
-      defaultValue = "5",
-      description = "Length of the case memory. Default: ${DEFAULT-VALUE}.")
-  double memoryMinutes;
+      description = "Length of the case memory.")
+  double memoryMinutes = 5;
 
-  @Option(names = "--key-size", defaultValue = "8", description = "Default: ${DEFAULT-VALUE}.")
-  int keySize;
+  @Option(names = "--key-size", description = "Key size in bytes.")
+  int keySize = 8;
 
-  @Option(names = "--val-size", defaultValue = "256", description = "Default: ${DEFAULT-VALUE}.")
-  int valueSize;
+  @Option(names = "--val-size", description = "Value size in bytes.")
+  int valueSize = 256;
 
-  @Option(
-      names = "--key-space-size",
-      defaultValue = "10000",
-      description = "Keys, all written before the first run. Default: ${DEFAULT-VALUE}.")
-  long keySpaceSize;
+  @Option(names = "--key-space-size", description = "Keys to write before the first run.")
+  long keySpaceSize = 10_000;
 
-  @Option(
-      names = "--quota-backend-bytes",
-      defaultValue = "8589934592",
-      description = "Passed to every member. Default: ${DEFAULT-VALUE}.")
-  long quotaBytes;
+  @Option(names = "--quota-backend-bytes", description = "Storage quota of every member.")
+  long quotaBytes = 8_589_934_592L;
 
-  @Option(
-      names = "--dir",
-      description = "Where the clusters keep their data. Default: target/bench of the project.")
+  @Option(names = "--dir", description = "Directory for the clusters' data. Default: target/bench.")
   @Nullable Path folder;
 
-  @Option(
-      names = {"-w", "--write-out"},
-      paramLabel = "FORMAT",
-      defaultValue = "simple",
-      description = "simple or json. Default: ${DEFAULT-VALUE}.")
-  LoadOptions.Format format = LoadOptions.Format.SIMPLE;
+  @Mixin WriteOutOption output = new WriteOutOption();
 
   @Override
   public Integer call() {
@@ -229,10 +189,7 @@ public final class CompareCommand implements Callable<Integer> {
             quotaBytes,
             base.toAbsolutePath());
     ComparisonResults results = new ComparisonRun(settings).run();
-    switch (format) {
-      case SIMPLE -> System.out.print(ComparisonTable.text(results));
-      case JSON -> System.out.println(ComparisonTable.json(results).toPrettyString());
-    }
+    output.print(() -> ComparisonTable.text(results), () -> ComparisonTable.json(results));
     return 0;
   }
 
@@ -265,14 +222,5 @@ public final class CompareCommand implements Callable<Integer> {
 
   private static Duration duration(double seconds) {
     return Duration.ofNanos((long) (seconds * 1e9));
-  }
-
-  private static void checkPositive(String option, List<Integer> values) {
-    for (int value : values) {
-      if (value < 1) {
-        throw new IllegalArgumentException(
-            "%s is %d; it must be 1 or more".formatted(option, value));
-      }
-    }
   }
 }

@@ -1,6 +1,5 @@
 package io.kvorum.bench.cli;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.bench.load.BenchWorkload;
 import io.kvorum.bench.load.Connections;
 import io.kvorum.bench.load.Load;
@@ -15,91 +14,63 @@ import io.kvorum.bench.load.SecurityOptions;
 import io.kvorum.bench.load.UnaryWorkload;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/// What all loads have in common on the command line.
+/// The options that all load commands share, and running a load with them.
 final class LoadOptions {
-
-  enum Format {
-    SIMPLE,
-    JSON
-  }
 
   @Option(
       names = "--endpoints",
       split = ",",
       paramLabel = "HOST:PORT",
       defaultValue = "127.0.0.1:2379",
-      description = "Members to connect to, in turn. Default: ${DEFAULT-VALUE}.")
+      description = "Members to connect to, round-robin.")
   List<String> endpoints = List.of();
 
   @Mixin SecurityOptions security = new SecurityOptions();
 
-  @Option(
-      names = "--clients",
-      defaultValue = "1",
-      description = "Logical clients, each with one request at a time. Default: ${DEFAULT-VALUE}.")
-  int clients;
+  @Option(names = "--clients", description = "Clients, each with one request in flight.")
+  int clients = 1;
 
-  @Option(
-      names = "--conns",
-      defaultValue = "1",
-      description = "Connections, which the clients share. Default: ${DEFAULT-VALUE}.")
-  int connections;
+  @Option(names = "--conns", description = "Connections, shared by the clients.")
+  int connections = 1;
 
   @Option(
       names = "--total",
-      description = "Requests to send. Default: 10000, or no limit when --duration is given.")
+      description = "Requests to send. Default: 10000, or unlimited with --duration.")
   @Nullable Long total;
 
   @Option(
       names = "--duration",
       paramLabel = "SECONDS",
-      defaultValue = "0",
-      description = "How long to send requests. Default: until --total.")
-  double durationSeconds;
+      description = "Run time; 0 runs until --total.")
+  double durationSeconds = 0;
 
-  @Option(
-      names = "--key-size",
-      defaultValue = "8",
-      description = "Bytes of a key. Default: ${DEFAULT-VALUE}.")
-  int keySize;
+  @Option(names = "--key-size", description = "Key size in bytes.")
+  int keySize = 8;
 
   @Option(
       names = "--key-space-size",
-      defaultValue = "1",
-      description =
-          "How many different keys there are: the numbers from 0 on, in decimal with leading"
-              + " zeroes. Default: ${DEFAULT-VALUE}.")
-  long keySpaceSize;
+      description = "Number of distinct keys. Keys are zero-padded decimal numbers from 0.")
+  long keySpaceSize = 1;
 
-  @Option(
-      names = "--sequential-keys",
-      description = "Take the keys one after the other, not at random.")
+  @Option(names = "--sequential-keys", description = "Use the keys in order instead of at random.")
   boolean sequentialKeys;
 
   @Option(
       names = "--rate",
-      defaultValue = "0",
       description =
-          "Requests a second of all clients together; latencies then count from when a request was"
-              + " due. Default: as fast as they are answered.")
-  double rate;
+          "Total requests per second; 0 is unlimited. With a rate, latency is measured from when a request was due.")
+  double rate = 0;
 
-  @Option(
-      names = {"-w", "--write-out"},
-      paramLabel = "FORMAT",
-      defaultValue = "simple",
-      description = "simple or json. Default: ${DEFAULT-VALUE}.")
-  Format format = Format.SIMPLE;
+  @Mixin WriteOutOption output = new WriteOutOption();
 
   @Option(
       names = "--progress",
       negatable = true,
-      description = "Show a progress line on standard error. Default: on a terminal.")
+      description = "Show progress on stderr. Default: only on a terminal.")
   @Nullable Boolean progress;
 
   private static final long DEFAULT_TOTAL = 10_000;
@@ -118,50 +89,48 @@ final class LoadOptions {
     return run(connections -> new UnaryWorkload(connections, requests));
   }
 
+  int runMixed(RequestTemplate reads, RequestTemplate writes, double readRatio) {
+    if (!(readRatio >= 0 && readRatio <= 1)) {
+      throw new IllegalArgumentException(
+          "--read-ratio is %s; it must be between 0 and 1".formatted(readRatio));
+    }
+    return run(open -> UnaryWorkload.mixed(open, reads, writes, readRatio));
+  }
+
   /// Runs the load and prints what it measured.
   ///
   /// @return the exit code: 1 when a request failed
-  int run(BenchWorkload.Factory making) {
+  int run(BenchWorkload.Factory workload) {
     LoadPlan plan = plan();
     try (Connections open = connect(endpoints)) {
-      var load = new Load(open.loop(), plan, making.on(open));
+      var load = new Load(open.loop(), plan, workload.on(open));
       LoadResult outcome;
       try (var _ = ProgressLine.show(showsProgress(), load, plan)) {
         outcome = load.run();
       }
-      print(() -> LoadReport.text(outcome), () -> LoadReport.json(outcome));
+      output.print(() -> LoadReport.text(outcome), () -> LoadReport.json(outcome));
       return outcome.errors().isEmpty() ? 0 : 1;
     }
   }
 
-  /// Open connections to members, which the command line writes as `host:port`.
+  /// Opens `--conns` connections to the members.
   Connections connect(List<String> members) {
-    if (connections < 1) {
-      throw new IllegalArgumentException(
-          "--conns is %d; it must be 1 or more".formatted(connections));
-    }
-    var open =
-        new Connections(members.stream().map(LoadEndpoint::parse).toList(), connections, security);
-    try {
-      open.open();
-      return open;
-    } catch (RuntimeException e) {
-      open.close();
-      throw e;
-    }
+    checkPositive("--conns", List.of(connections));
+    return new Connections(
+            members.stream().map(LoadEndpoint::parse).toList(), connections, security)
+        .open();
   }
 
-  void print(Supplier<String> text, Supplier<ObjectNode> json) {
-    switch (format) {
-      case SIMPLE -> System.out.print(text.get());
-      case JSON -> System.out.println(json.get().toPrettyString());
+  static void checkPositive(String option, List<Integer> values) {
+    for (int value : values) {
+      if (value < 1) {
+        throw new IllegalArgumentException(
+            "%s is %d; it must be 1 or more".formatted(option, value));
+      }
     }
   }
 
   boolean showsProgress() {
-    if (progress != null) {
-      return progress;
-    }
-    return ProgressLine.onTerminal();
+    return progress != null ? progress : ProgressLine.onTerminal();
   }
 }

@@ -25,20 +25,15 @@ import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Visibility;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// `bench micro`.
 @Command(
     name = "micro",
-    description = {
-      "Measures the inner parts of a member by JMH, with what they allocate: the log, the"
-          + " application of a batch, reads,",
-      "the commands' bytes, consensus.",
-      ""
-    },
-    mixinStandardHelpOptions = true,
-    sortOptions = false)
+    description = "Runs JMH microbenchmarks of the log, apply, reads, the command codec and Raft.")
 public final class MicroCommand implements Callable<Integer> {
 
   private static final List<Class<?>> ALL =
@@ -50,40 +45,30 @@ public final class MicroCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..*",
       paramLabel = "NAME",
-      description = "Only these: LogAppend, ApplyBatch, RangeScan, CommandBytes, RaftStep.")
+      showDefaultValue = Visibility.NEVER,
+      description = "Run only these: LogAppend, ApplyBatch, RangeScan, CommandBytes, RaftStep.")
   List<String> names = List.of();
 
-  @Option(names = "--forks", defaultValue = "1", description = "Default: ${DEFAULT-VALUE}.")
-  int forks;
+  @Option(names = "--forks", description = "JVM forks per benchmark.")
+  int forks = 1;
 
-  @Option(
-      names = "--warm-up-iterations",
-      defaultValue = "3",
-      description = "Default: ${DEFAULT-VALUE}.")
-  int warmUps;
+  @Option(names = "--warm-up-iterations", description = "Warm-up iterations per fork.")
+  int warmUps = 3;
 
-  @Option(names = "--iterations", defaultValue = "5", description = "Default: ${DEFAULT-VALUE}.")
-  int iterations;
+  @Option(names = "--iterations", description = "Measured iterations per fork.")
+  int iterations = 5;
 
-  @Option(
-      names = "--time",
-      paramLabel = "MILLISECONDS",
-      defaultValue = "1000",
-      description = "Of an iteration. Default: ${DEFAULT-VALUE}.")
-  long millis;
+  @Option(names = "--time", paramLabel = "MILLISECONDS", description = "Length of an iteration.")
+  long millis = 1000;
 
   @Option(
       names = "--param",
       paramLabel = "NAME=VALUE",
-      description = "Sets a parameter of the measurements, as batch=100 or keys=1000000.")
+      showDefaultValue = Visibility.NEVER,
+      description = "Sets a benchmark parameter, such as batch=100 or keys=1000000.")
   List<String> parameters = List.of();
 
-  @Option(
-      names = {"-w", "--write-out"},
-      paramLabel = "FORMAT",
-      defaultValue = "simple",
-      description = "simple or json. Default: ${DEFAULT-VALUE}.")
-  LoadOptions.Format format = LoadOptions.Format.SIMPLE;
+  @Mixin WriteOutOption output = new WriteOutOption();
 
   @Override
   public Integer call() throws RunnerException {
@@ -92,17 +77,14 @@ public final class MicroCommand implements Callable<Integer> {
       ComparisonRun.say(each.getSimpleName());
       results.addAll(run(each));
     }
-    switch (format) {
-      case SIMPLE -> System.out.print(text(results));
-      case JSON -> System.out.println(json(results).toPrettyString());
-    }
+    output.print(() -> text(results), () -> json(results));
     return 0;
   }
 
   private List<Class<?>> chosen() {
     for (String name : names) {
       if (ALL.stream().noneMatch(each -> each.getSimpleName().equals(name))) {
-        throw new IllegalArgumentException("there is no measurement '%s'".formatted(name));
+        throw new IllegalArgumentException("unknown benchmark '%s'".formatted(name));
       }
     }
     return ALL.stream()

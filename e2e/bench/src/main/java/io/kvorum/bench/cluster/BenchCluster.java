@@ -5,6 +5,7 @@ import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.bench.load.Connections;
 import io.kvorum.bench.load.LoadEndpoint;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.CompactionRequest;
@@ -30,15 +31,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// A fresh cluster on this machine. Its processes and its folder are gone when it is closed, and
-/// also when this program ends in any other way that lets it.
+/// A new cluster on this machine. Closing it, or exiting, kills its processes and deletes its data.
 public final class BenchCluster implements AutoCloseable {
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final long CATCH_UP_NANOS = TimeUnit.MINUTES.toNanos(5);
   private static final long SNAPSHOT_SECONDS = 300;
 
-  /// Some ten seconds of polls, for what a cluster needs after its start.
+  /// About ten seconds of polls, for the first election.
   private static final int ELECTION_POLLS = 500;
 
   private final SystemUnderTest contender;
@@ -58,7 +58,7 @@ public final class BenchCluster implements AutoCloseable {
     try {
       folder = Files.createTempDirectory(Files.createDirectories(base), contender.name() + "-");
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot make a folder below " + base, e);
+      throw new UncheckedIOException("cannot create a directory in " + base, e);
     }
     device = BlockDevice.of(folder);
     Runtime.getRuntime().addShutdownHook(hook);
@@ -126,7 +126,7 @@ public final class BenchCluster implements AutoCloseable {
     return members.get(number);
   }
 
-  /// Starts a member that has ended.
+  /// Restarts a stopped member.
   ///
   /// @return the seconds until it has answered a linearizable read
   public double restart(int number) {
@@ -177,7 +177,7 @@ public final class BenchCluster implements AutoCloseable {
 
   /// Adds a member and starts it.
   ///
-  /// @return the seconds until it has applied all that the leader had when it was added
+  /// @return the seconds until it has applied everything the leader had when it was added
   public double addMember() {
     LoadEndpoint leader = leader();
     int number = members.size();
@@ -189,21 +189,21 @@ public final class BenchCluster implements AutoCloseable {
     ServerProcess added = members.get(number);
     while (MemberPolling.await(added, BenchCluster::status).getRaftAppliedIndex() < wanted) {
       if (System.nanoTime() - begun > CATCH_UP_NANOS) {
-        throw new IllegalStateException("the added member does not catch up");
+        throw new IllegalStateException("the added member did not catch up in time");
       }
       LockSupport.parkNanos(POLL_NANOS);
     }
     double seconds = (System.nanoTime() - begun) / 1e9;
     if (count(added.endpoint()) != count(leader)) {
-      throw new IllegalStateException("the added member has other keys than the leader");
+      throw new IllegalStateException("the added member's key count differs from the leader's");
     }
     return seconds;
   }
 
-  /// A cluster whose members have not been connected for some seconds refuses to change: it is
-  /// asked again.
+  /// Retries, because a cluster rejects membership changes until its members have been connected
+  /// for a few seconds.
   ///
-  /// @return when it was asked with success
+  /// @return when the successful request was sent
   private static long askToAdd(LoadEndpoint leader, String peer) {
     for (int attempt = 1; ; attempt++) {
       long asked = System.nanoTime();
@@ -218,7 +218,7 @@ public final class BenchCluster implements AutoCloseable {
         return asked;
       } catch (StatusRuntimeException e) {
         if (e.getStatus().getCode() != Status.Code.UNAVAILABLE || attempt == ELECTION_POLLS) {
-          throw new IllegalStateException("no member is added: " + e.getStatus(), e);
+          throw new IllegalStateException("cannot add a member: " + e.getStatus(), e);
         }
         LockSupport.parkNanos(POLL_NANOS);
       }
@@ -269,7 +269,12 @@ public final class BenchCluster implements AutoCloseable {
         .status(StatusRequest.getDefaultInstance());
   }
 
-  /// The member that leads now.
+  /// Opens connections to the current leader.
+  public Connections connectToLeader(int count) {
+    return new Connections(List.of(leader()), count).open();
+  }
+
+  /// The current leader.
   public LoadEndpoint leader() {
     return members.get(indexOfLeader()).endpoint();
   }
@@ -288,7 +293,7 @@ public final class BenchCluster implements AutoCloseable {
       }
       LockSupport.parkNanos(POLL_NANOS);
     }
-    throw new IllegalStateException("no member leads");
+    throw new IllegalStateException("the cluster has no leader");
   }
 
   /// A connection to each member; the caller closes them.
@@ -304,8 +309,7 @@ public final class BenchCluster implements AutoCloseable {
     return members.stream().mapToDouble(ServerProcess::residentMegabytes).sum();
   }
 
-  /// What the disk that the members are on was given to write so far, by whomever; empty if none is
-  /// known.
+  /// The bytes that all processes have written to the members' disk, if that is known.
   public OptionalDouble writtenBytes() {
     return device
         .map(disk -> OptionalDouble.of((double) disk.writtenBytes()))

@@ -6,16 +6,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// The disk that a folder is on, and what it has been given to write.
+/// Reads how many bytes were written to the disk that holds a directory.
 ///
-/// What the kernel counts for a process is of no use here: it takes a whole folio of the page
-/// cache, up to hundreds of kilobytes, for each write into one, however small, and however little
-/// of it goes to the disk.
+/// The kernel's per-process counter is useless here: it counts a whole page cache folio, up to
+/// hundreds of kilobytes, for every small write.
 final class BlockDevice {
 
   private static final int SECTOR_BYTES = 512;
 
-  /// Of the fields of a device's `stat`: sectors written.
+  /// The index of "sectors written" in a device's `stat` file.
   private static final int WRITTEN_SECTORS = 6;
 
   private final Path stat;
@@ -24,7 +23,7 @@ final class BlockDevice {
     this.stat = stat;
   }
 
-  /// Empty for a file system without a device of its own, as one in memory.
+  /// Empty for a file system without a block device, such as tmpfs.
   static Optional<BlockDevice> of(Path folder) {
     try {
       long device = ((Number) Files.getAttribute(folder, "unix:dev")).longValue();
@@ -34,11 +33,11 @@ final class BlockDevice {
       Path stat = Path.of("/sys/dev/block/%d:%d/stat".formatted(major, minor));
       return Files.isReadable(stat) ? Optional.of(new BlockDevice(stat)) : Optional.empty();
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot look at " + folder, e);
+      throw new UncheckedIOException("cannot read the attributes of " + folder, e);
     }
   }
 
-  /// By everybody, since the machine was started.
+  /// The bytes written by all processes since boot.
   long writtenBytes() {
     try {
       String[] fields = Files.readString(stat).strip().split("\\s+", -1);

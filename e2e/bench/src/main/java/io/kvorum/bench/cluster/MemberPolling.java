@@ -10,8 +10,9 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 
-/// Waits for a member that has just been started, to some milliseconds.
+/// Single calls to a member, and polling a starting member every few milliseconds.
 final class MemberPolling {
 
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(120);
@@ -20,14 +21,8 @@ final class MemberPolling {
 
   private MemberPolling() {}
 
-  /// A call with a deadline of its own.
-  @FunctionalInterface
-  interface Call<T> {
-    T on(Channel channel);
-  }
-
   /// Calls until there is an answer.
-  static <T> T await(ServerProcess member, Call<T> call) {
+  static <T> T await(ServerProcess member, Function<Channel, T> call) {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (true) {
       member.checkAlive();
@@ -41,13 +36,13 @@ final class MemberPolling {
           }
         }
       } else if (System.nanoTime() > deadline) {
-        throw new IllegalStateException("nobody listens on " + member.endpoint());
+        throw new IllegalStateException("nothing is listening on " + member.endpoint());
       }
       LockSupport.parkNanos(RETRY_NANOS);
     }
   }
 
-  /// Asks before a channel does: after a refusal that would wait for a second.
+  /// Probes with a plain socket, because a gRPC channel backs off for a second after a refusal.
   private static boolean listens(LoadEndpoint endpoint) {
     try (var socket = new Socket()) {
       socket.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), CONNECT_MILLIS);
@@ -58,10 +53,10 @@ final class MemberPolling {
   }
 
   /// One call over a connection of its own.
-  static <T> T once(LoadEndpoint endpoint, Call<T> call) {
+  static <T> T once(LoadEndpoint endpoint, Function<Channel, T> call) {
     ManagedChannel channel = open(endpoint);
     try {
-      return call.on(channel);
+      return call.apply(channel);
     } finally {
       channel.shutdownNow();
     }

@@ -13,7 +13,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// One member: its process, its log file, and what the kernel says it used.
+/// One member's process: its log file, CPU time and memory.
 public final class ServerProcess {
 
   /// The kernel counts CPU time in these; fixed at 100 a second for all user programs.
@@ -25,8 +25,7 @@ public final class ServerProcess {
   private static final long KILL_TIMEOUT_SECONDS = 10;
   private static final long STOP_TIMEOUT_SECONDS = 60;
 
-  /// Ports below those that Linux gives to outgoing connections, one of which might take a port
-  /// before the member does that it is meant for.
+  /// Below Linux's ephemeral range, where an outgoing connection could take the port first.
   private static final int FIRST_PORT = 10_000;
 
   private static final int PORTS = 20_000;
@@ -54,8 +53,8 @@ public final class ServerProcess {
             .directory(folder.toFile())
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-    // This program was built by the launcher a moment ago; a start is not to look for newer
-    // sources.
+    // The launcher has just built everything. Its check for newer sources would distort start
+    // times.
     builder.environment().put("KVORUM_BUILD", "skip");
     try {
       return builder.start();
@@ -64,7 +63,7 @@ public final class ServerProcess {
     }
   }
 
-  /// Starts it anew after its end.
+  /// Restarts the process after it has exited.
   public void start() {
     process = launch(command, folder, log);
   }
@@ -77,7 +76,7 @@ public final class ServerProcess {
   void checkAlive() {
     if (!process.isAlive()) {
       throw new IllegalStateException(
-          "a member ended with exit code %d; the end of its log:%n%s"
+          "a member exited with code %d; its log ends with:%n%s"
               .formatted(process.exitValue(), logTail()));
     }
   }
@@ -122,7 +121,7 @@ public final class ServerProcess {
     }
   }
 
-  /// Asks it to end, and waits until it has.
+  /// Sends SIGTERM and waits for the exit.
   public void stop() {
     process.destroy();
     if (!hasEndedWithin(STOP_TIMEOUT_SECONDS)) {
@@ -155,7 +154,7 @@ public final class ServerProcess {
         socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
         return port;
       } catch (IOException _) {
-        // Somebody has it.
+        // The port is in use.
       }
     }
     throw new IllegalStateException("no free port from %d on".formatted(FIRST_PORT));

@@ -5,14 +5,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// A server program that takes part in a comparison.
+/// A server that takes part in a comparison.
 ///
 /// @param command the program and its first arguments; etcd's flags follow
 public record SystemUnderTest(String name, List<String> command) {
 
   private static final String PEER_TLS = "--peer-auto-tls";
 
-  /// The same program with TLS between members, by certificates that they make themselves.
+  /// The same server with peer TLS and self-signed certificates.
   public SystemUnderTest withPeerTls() {
     return new SystemUnderTest(name, Stream.concat(command.stream(), Stream.of(PEER_TLS)).toList());
   }
@@ -43,7 +43,7 @@ public record SystemUnderTest(String name, List<String> command) {
       at = at.getParent();
     }
     if (at == null) {
-      throw new IllegalStateException("the launcher 'kvorum' is in no folder above this one");
+      throw new IllegalStateException("cannot find the launcher 'kvorum' in any parent directory");
     }
     return at;
   }

@@ -1,6 +1,6 @@
 package io.kvorum.bench.compare;
 
-/// One block of a comparison's table: what is measured on clusters of so many members.
+/// One block of the comparison table: a named measurement at a cluster size.
 record BenchCase(int members, String name) {
 
   @Override

@@ -2,7 +2,7 @@ package io.kvorum.bench.compare;
 
 import java.util.Locale;
 
-/// What a case measures.
+/// A quantity that a case measures.
 enum BenchMetric {
   RATE("req/s", "%,.0f"),
   P50("p50 ms", "%.2f"),
@@ -15,7 +15,7 @@ enum BenchMetric {
   /// Seconds of CPU of all server processes since they began.
   START_CPU("server cpu s", "%.2f"),
 
-  /// Of the disk that the servers' data is on: whoever else writes to it, is counted, too.
+  /// Bytes written to the servers' disk, including those of other processes.
   WRITTEN("disk bytes/req", "%,.0f"),
 
   /// Memory of all server processes together, at the end.
@@ -23,13 +23,13 @@ enum BenchMetric {
 
   SECONDS("seconds", "%.2f"),
 
-  /// The worst of few samples, where a percentile would promise too much.
+  /// The maximum, where there are too few samples for a percentile.
   LONGEST("longest s", "%.2f"),
 
   /// Seconds of CPU of this program per 1,000 requests.
   LOAD_CPU("load cpu s/1k", "%.4f"),
 
-  /// Requests that failed; a case with any is not to be trusted.
+  /// Failed requests. A case with any is unreliable.
   FAILED("failed", "%,.0f");
 
   private final String text;

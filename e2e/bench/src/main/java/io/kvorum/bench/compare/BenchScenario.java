@@ -3,7 +3,7 @@ package io.kvorum.bench.compare;
 import io.kvorum.bench.cluster.BenchCluster;
 import io.kvorum.bench.cluster.SystemUnderTest;
 
-/// Cases that share a cluster.
+/// A group of cases that share a cluster.
 interface BenchScenario {
 
   /// What the progress lines call it.

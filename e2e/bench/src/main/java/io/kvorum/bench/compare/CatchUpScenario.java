@@ -2,9 +2,9 @@ package io.kvorum.bench.compare;
 
 import io.kvorum.bench.cluster.BenchCluster;
 
-/// A member that joins three, until it has all of their keys.
+/// Measures how long a fourth member takes to catch up with a loaded cluster.
 ///
-/// @param keys how many
+/// @param keys the number of keys in the cluster
 record CatchUpScenario(long keys) implements BenchScenario {
 
   static final String NAME = "fourth member caught up";

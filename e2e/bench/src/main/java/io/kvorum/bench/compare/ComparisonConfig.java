@@ -8,15 +8,15 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/// What is the same for all contenders.
+/// The options of `bench compare`, which apply to all systems.
 ///
 /// @param kinds which cases
 /// @param clientsPerConnection how many logical clients share a connection
-/// @param within rounds after the first leave out what would end later than this
+/// @param within the time budget for rounds after the first
 /// @param settle how long puts and reads run on every fresh cluster before its first case
 /// @param pause between puts and reads at rest: etcd commits what was put in the background
-/// @param trials of what happens once: starts, failovers
-/// @param memory for how long puts run while memory is looked at
+/// @param trials the number of starts and failovers per round
+/// @param memory the length of the memory case
 /// @param loadedKeys how many keys the large stores have, one size after the other
 public record ComparisonConfig(
     List<SystemUnderTest> contenders,
@@ -54,7 +54,7 @@ public record ComparisonConfig(
     START,
     MEMORY;
 
-    /// All but the one that takes as long as one likes.
+    /// The default: all except the long-running memory case.
     public static final Set<Kind> USUAL = EnumSet.complementOf(EnumSet.of(MEMORY));
   }
 

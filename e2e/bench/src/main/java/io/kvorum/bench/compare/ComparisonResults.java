@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
 
-/// The figures of all cases, contenders and rounds, in the order in which they were measured first.
+/// The measurements of all cases, systems and rounds, in the order first measured.
 public final class ComparisonResults {
 
-  /// What one run of a case showed.
+  /// The metrics of one run of a case.
   static final class Measurement {
     private final Map<BenchMetric, Double> figures = new EnumMap<>(BenchMetric.class);
 
@@ -65,7 +65,7 @@ public final class ComparisonResults {
     return ofFigure == null ? List.of() : ofFigure.get(contender);
   }
 
-  /// Of the rounds; 0 if there is none.
+  /// The median over the rounds, or 0 if there is none.
   double median(BenchCase what, BenchMetric figure, int contender) {
     double[] sorted =
         rounds(what, figure, contender).stream()
@@ -79,8 +79,8 @@ public final class ComparisonResults {
     return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
   }
 
-  /// What others are measured against: the first contender's median, and where it has two states,
-  /// that of the better one.
+  /// The baseline: the first system's median. For reads after puts, the better of its rates after
+  /// puts and at rest.
   double base(BenchCase what, BenchMetric figure) {
     double own = median(what, figure, 0);
     if (figure != BenchMetric.RATE || !what.name().contains(RequestScenario.AFTER_PUTS)) {

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
 
-/// Runs the same scenarios on each contender in turn, so that a machine whose speed drifts treats
-/// them alike: in each round every contender gets fresh clusters, and the order changes from round
-/// to round. The first round is whole; what would make a later one too long is left out of it.
+/// Runs each scenario on every system in turn, on new clusters. The order alternates between
+/// rounds, so a drift in machine speed affects all systems alike. The first round always completes;
+/// later rounds skip what exceeds the time budget.
 public final class ComparisonRun {
 
   private static final int WARM_UP_MEMBERS = 1;
@@ -40,7 +40,7 @@ public final class ComparisonRun {
         Duration before = longest.getOrDefault(scenario, Duration.ZERO);
         if (round > 0 && begun.plus(before).compareTo(settings.within()) > 0) {
           say(
-              "round %d of %d: %s, members: %d: left out, it would not end within %d minutes"
+              "round %d of %d: %s, members: %d: skipped, it would not finish within %d minutes"
                   .formatted(
                       round + 1,
                       settings.rounds(),
@@ -106,10 +106,10 @@ public final class ComparisonRun {
     return scenarios;
   }
 
-  /// Runs some load once and forgets it: this program's own code is then compiled, and does not
-  /// burden the first contender.
+  /// Runs a load and discards the result, so that JIT compilation of the load generator does not
+  /// penalize the first system.
   private void warmUpLoad() {
-    say("warming up the load program");
+    say("warming up the load generator");
     SystemUnderTest first = settings.contenders().getFirst();
     try (var cluster =
         new BenchCluster(first, WARM_UP_MEMBERS, settings.folder(), settings.quotaBytes())) {
@@ -118,7 +118,7 @@ public final class ComparisonRun {
     }
   }
 
-  /// A line of progress on standard error, behind the seconds since the program began.
+  /// Prints a progress line with the elapsed seconds to standard error.
   public static void say(String line) {
     System.err.printf("%4d s  %s%n", elapsed().toSeconds(), line);
   }

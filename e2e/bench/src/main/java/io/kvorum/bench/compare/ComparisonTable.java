@@ -10,8 +10,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/// The results of a comparison: medians over the rounds, the ratio to the first contender with the
-/// lowest and highest of the rounds, and what it should be.
+/// Formats a comparison: medians over the rounds, ratios to the first system, and targets.
 public final class ComparisonTable {
 
   private static final String UNMET = "UNMET";

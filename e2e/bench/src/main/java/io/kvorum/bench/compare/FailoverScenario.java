@@ -12,8 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// The leader of three is killed while clients put: how long each of them waits for the next put
-/// that is answered.
+/// Kills the leader of three members under load, and measures each client's longest wait.
 record FailoverScenario() implements BenchScenario {
 
   static final String NAME = "failover after kill -9 of the leader";
@@ -126,11 +125,11 @@ record FailoverScenario() implements BenchScenario {
       threads.add(Thread.ofPlatform().daemon().name("client-" + i).start(client));
     }
     try {
-      await(underWay, "clients cannot put");
+      await(underWay, "the clients could not write");
       int leader = cluster.indexOfLeader();
       cluster.member(leader).kill();
       clients.forEach(client -> client.leaderKilled = true);
-      await(served, "clients are not served after the leader's end");
+      await(served, "the cluster did not recover from the leader's death");
       var _ = cluster.restart(leader);
       return clients.stream().map(client -> client.gapSeconds).toList();
     } finally {

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.stub.ClientCalls;
 import io.kvorum.bench.cluster.BenchCluster;
-import io.kvorum.bench.load.Connections;
 import io.kvorum.bench.load.Load;
 import io.kvorum.bench.load.LoadKeys;
 import io.kvorum.bench.load.LoadPlan;
@@ -13,13 +12,12 @@ import io.kvorum.bench.load.RawCalls;
 import io.kvorum.bench.load.RequestTemplate;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.RangeRequest;
-import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
-/// One member with many keys: loading them, its memory, reading all of them, a backup, restarts.
+/// Measures one member with many keys: load, memory, paging, snapshot and restarts.
 ///
-/// @param keys how many
+/// @param keys the number of keys
 record LargeStoreScenario(long keys) implements BenchScenario {
 
   static final String LOAD = "1 M keys: load";
@@ -59,8 +57,7 @@ record LargeStoreScenario(long keys) implements BenchScenario {
   }
 
   private void load(Run run, BenchCluster cluster, ComparisonConfig settings) {
-    try (var connections = new Connections(List.of(cluster.leader()), CONNECTIONS)) {
-      connections.open();
+    try (var connections = cluster.connectToLeader(CONNECTIONS)) {
       var meter = new ResourceMeter(cluster);
       var puts =
           RequestTemplate.put(new LoadKeys(settings.keySize(), keys, true), settings.valueSize());
@@ -79,8 +76,7 @@ record LargeStoreScenario(long keys) implements BenchScenario {
   /// Reads all keys, page after page; what the pages hold is known, so only their length is read.
   private double pages(BenchCluster cluster, ComparisonConfig settings) {
     var ofAll = new LoadKeys(settings.keySize(), keys, true);
-    try (var connections = new Connections(List.of(cluster.leader()), 1)) {
-      connections.open();
+    try (var connections = cluster.connectToLeader(1)) {
       long begun = System.nanoTime();
       for (long first = 0; first < keys; first += PAGE_KEYS) {
         byte[] from = new byte[ofAll.size()];

@@ -1,17 +1,14 @@
 package io.kvorum.bench.compare;
 
 import io.kvorum.bench.cluster.BenchCluster;
-import io.kvorum.bench.load.Connections;
-import io.kvorum.bench.load.LoadEndpoint;
 import io.kvorum.bench.load.LoadPlan;
 import io.kvorum.bench.load.WatchLoad;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 
-/// Resident memory over minutes of puts, with watchers of some of the keys, and behind them: what a
-/// run of seconds does not show. History is compacted as it goes, or it would outgrow any quota.
+/// Samples resident memory during minutes of puts with watchers, and after the load ends. History
+/// is compacted periodically to stay within the quota.
 record MemoryScenario(int members) implements BenchScenario {
 
   static final String NAME = "memory";
@@ -23,7 +20,7 @@ record MemoryScenario(int members) implements BenchScenario {
 
   private static final Duration HISTORY = Duration.ofMinutes(1);
 
-  /// Of the whole length, behind the load.
+  /// The idle time after the load is its length divided by this.
   private static final int REST_SHARE = 5;
 
   @Override
@@ -35,19 +32,15 @@ record MemoryScenario(int members) implements BenchScenario {
   public void run(Run run) {
     ComparisonConfig settings = run.settings();
     try (BenchCluster cluster = run.start(members)) {
-      List<LoadEndpoint> leader = List.of(cluster.leader());
-      try (var watching = new Connections(leader, WATCHING);
-          var putting = new Connections(leader, CONNECTIONS)) {
-        watching.open();
-        putting.open();
-        try (var watches =
-            new WatchLoad(watching, settings.watchers(), CONNECTIONS, settings.keys())) {
-          var plan = LoadPlan.during(CLIENTS, settings.memory());
-          var load =
-              CompletableFuture.supplyAsync(() -> watches.run(putting, plan, settings.valueSize()));
-          sample(run, cluster);
-          RequestScenario.checkAll(load.join().puts());
-        }
+      try (var watching = cluster.connectToLeader(WATCHING);
+          var putting = cluster.connectToLeader(CONNECTIONS);
+          var watches =
+              new WatchLoad(watching, settings.watchers(), CONNECTIONS, settings.keys())) {
+        var plan = LoadPlan.during(CLIENTS, settings.memory());
+        var load =
+            CompletableFuture.supplyAsync(() -> watches.run(putting, plan, settings.valueSize()));
+        sample(run, cluster);
+        RequestScenario.checkAll(load.join().puts());
       }
       Duration rest = settings.memory().dividedBy(REST_SHARE);
       parkUntil(System.nanoTime() + rest.toNanos());

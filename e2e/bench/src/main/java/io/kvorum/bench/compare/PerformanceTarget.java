@@ -4,7 +4,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/// The ratio to the first system that a figure shall reach, or the bound of the figure itself.
+/// The bound that a metric should meet: a ratio to the first system, or an absolute value.
 ///
 /// @param atLeast whether the bound is a lower one
 /// @param absolute whether the figure itself is bounded, not its ratio

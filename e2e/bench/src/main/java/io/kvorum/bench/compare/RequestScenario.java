@@ -10,15 +10,13 @@ import io.kvorum.bench.load.LoadResult;
 import io.kvorum.bench.load.RequestTemplate;
 import io.kvorum.bench.load.UnaryWorkload;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Requests from clients, all to the leader of a cluster that has run for a while.
+/// Measures puts, reads and transactions against the leader of a warmed-up cluster.
 record RequestScenario(int members) implements BenchScenario {
 
-  /// Stands in the name of reads that begin while the puts before them are still being worked on:
-  /// etcd answers them from another state than when it is at rest.
+  /// Marks reads that start right after puts. etcd serves those at a different speed than at rest.
   static final String AFTER_PUTS = " after puts";
 
   private static final int PRELOAD_CLIENTS = 100;
@@ -128,17 +126,13 @@ record RequestScenario(int members) implements BenchScenario {
   }
 
   private static Connections connect(BenchCluster cluster, ComparisonConfig settings, int clients) {
-    int count = Math.max(1, clients / settings.clientsPerConnection());
-    var connections = new Connections(List.of(cluster.leader()), count);
-    connections.open();
-    return connections;
+    return cluster.connectToLeader(Math.max(1, clients / settings.clientsPerConnection()));
   }
 
   /// Puts each key of a key space once.
   static void fill(BenchCluster cluster, ComparisonConfig settings, long keySpace) {
     var keys = new LoadKeys(settings.keySize(), keySpace, true);
-    try (var connections = new Connections(List.of(cluster.leader()), PRELOAD_CONNECTIONS)) {
-      connections.open();
+    try (var connections = cluster.connectToLeader(PRELOAD_CONNECTIONS)) {
       var plan = LoadPlan.of(PRELOAD_CLIENTS, keySpace);
       checkAll(
           Load.unary(connections, plan, RequestTemplate.put(keys, settings.valueSize())).run());
@@ -151,15 +145,14 @@ record RequestScenario(int members) implements BenchScenario {
     }
   }
 
-  /// Members run for days: what is compiled and tidied up while a program runs, is done before the
-  /// first case. Puts and reads run for a while; then the members get time until they are at rest.
+  /// Warms the cluster up with puts and reads, and waits until it is idle. Production members run
+  /// for days, so JIT compilation should not be measured.
   static void settle(BenchCluster cluster, ComparisonConfig settings) {
     Duration settle = settings.settle();
     if (settle.isZero()) {
       return;
     }
-    try (var connections = new Connections(List.of(cluster.leader()), PRELOAD_CONNECTIONS)) {
-      connections.open();
+    try (var connections = cluster.connectToLeader(PRELOAD_CONNECTIONS)) {
       RequestTemplate reads = RequestTemplate.range(settings.keys(), false);
       var work = UnaryWorkload.mixed(connections, reads, puts(settings), SETTLING_READ_RATIO);
       new Load(connections.loop(), LoadPlan.during(PRELOAD_CLIENTS, settle), work).run();

@@ -6,8 +6,7 @@ import io.kvorum.bench.load.LoadResult;
 import java.lang.management.ManagementFactory;
 import java.util.OptionalDouble;
 
-/// What a cluster and this program have used since the meter was made; of the disk, what everybody
-/// has.
+/// Measures the CPU time and disk writes since it was created.
 final class ResourceMeter {
 
   private final BenchCluster cluster;

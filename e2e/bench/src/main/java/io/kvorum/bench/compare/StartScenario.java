@@ -10,8 +10,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Fresh members, until each has taken a put, and the first seconds of load behind that. Several
-/// members speak TLS with each other.
+/// Measures the time from the start to the first put, and the first seconds of load. Clusters of
+/// several members use peer TLS.
 record StartScenario(int members) implements BenchScenario {
 
   static final String NAME = "fresh start to first put";

@@ -9,7 +9,6 @@ import io.kvorum.bench.load.LoadPlan;
 import io.kvorum.bench.load.LoadResult;
 import io.kvorum.bench.load.WatchLoad;
 import io.kvorum.bench.load.WatchLoadResult;
-import java.util.List;
 
 /// The cases that run over streams: watches and renewals of leases.
 record StreamCases(BenchScenario.Run run, BenchCluster cluster, int members) {
@@ -41,7 +40,7 @@ record StreamCases(BenchScenario.Run run, BenchCluster cluster, int members) {
 
   private void renewals() {
     ComparisonConfig settings = run.settings();
-    try (var connections = connect()) {
+    try (var connections = cluster.connectToLeader(CONNECTIONS)) {
       var work = new KeepAliveWorkload(connections, LEASES, LEASE_SECONDS);
       new Load(connections.loop(), LoadPlan.during(LEASES, settings.warmUp()), work).run();
       var meter = new ResourceMeter(cluster);
@@ -54,8 +53,8 @@ record StreamCases(BenchScenario.Run run, BenchCluster cluster, int members) {
   private void events() {
     ComparisonConfig settings = run.settings();
     var oneKey = new LoadKeys(settings.keySize(), 1, true);
-    try (var watching = connect();
-        var putting = connect();
+    try (var watching = cluster.connectToLeader(CONNECTIONS);
+        var putting = cluster.connectToLeader(CONNECTIONS);
         var watches = new WatchLoad(watching, settings.watchers(), STREAMS, oneKey)) {
       var _ =
           watches.run(
@@ -72,16 +71,10 @@ record StreamCases(BenchScenario.Run run, BenchCluster cluster, int members) {
     var meter = new ResourceMeter(cluster);
     WatchLoadResult outcome = watches.run(putting, plan, run.settings().valueSize());
     if (!outcome.faults().isEmpty()) {
-      throw new IllegalStateException("watchers did not get what was put: " + outcome.faults());
+      throw new IllegalStateException("watchers missed events: " + outcome.faults());
     }
     run.add(
         new BenchCase(members, name),
         meter.read(outcome.ratePerSecond(), outcome.latencies(), outcome.puts().failed()));
-  }
-
-  private Connections connect() {
-    var connections = new Connections(List.of(cluster.leader()), CONNECTIONS);
-    connections.open();
-    return connections;
   }
 }

@@ -2,10 +2,10 @@ package io.kvorum.bench.load;
 
 import java.util.List;
 
-/// What the logical clients of a load do, request by request. Used by one event loop alone.
+/// The requests that the clients of a load send. Used by a single event loop.
 public interface BenchWorkload {
 
-  /// Where a request's end is told, once.
+  /// Receives the outcome of a request, exactly once.
   interface Reply {
 
     /// The request was answered as it should be.
@@ -22,7 +22,7 @@ public interface BenchWorkload {
     BenchWorkload on(Connections connections);
   }
 
-  /// The kinds of request that are measured apart; empty when there is one only.
+  /// The kinds of request that are measured separately. Empty if there is only one.
   default List<String> kinds() {
     return List.of();
   }

@@ -6,7 +6,7 @@ import io.kvorum.node.proto.etcd.LeaseGrpc;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/// A lease for each client.
+/// Grants one lease per client.
 final class ClientLeases {
 
   private static final long GRANT_SECONDS = 20;
@@ -25,7 +25,7 @@ final class ClientLeases {
                   .getID())
           .toArray();
     } catch (StatusRuntimeException e) {
-      throw new IllegalStateException("no lease is granted: " + e.getStatus(), e);
+      throw new IllegalStateException("cannot grant a lease: " + e.getStatus(), e);
     }
   }
 }

@@ -21,8 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// Open connections to the endpoints, in turn, all on one event loop: calls and their answers run
-/// there and nowhere else.
+/// gRPC connections, spread over the endpoints. One event loop runs all calls and callbacks.
 public final class Connections implements AutoCloseable {
 
   private static final long CONNECT_TIMEOUT_SECONDS = 20;
@@ -32,7 +31,7 @@ public final class Connections implements AutoCloseable {
   private final List<ManagedChannel> channels = new ArrayList<>();
   private List<? extends Channel> calls = channels;
 
-  /// To members that speak in clear and ask nobody who they are.
+  /// Plaintext connections without authentication.
   public Connections(List<LoadEndpoint> endpoints, int count) {
     this(endpoints, count, new SecurityOptions());
   }
@@ -62,7 +61,7 @@ public final class Connections implements AutoCloseable {
   }
 
   /// Opens every connection; fails with the status of the first that does not answer.
-  public void open() {
+  public Connections open() {
     RangeRequest request =
         RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("0"))
@@ -77,12 +76,14 @@ public final class Connections implements AutoCloseable {
                 .withDeadlineAfter(CONNECT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .range(request);
       } catch (StatusRuntimeException e) {
+        close();
         throw new IllegalStateException(
             "no answer from %s within %d s (%s)"
                 .formatted(channel.authority(), CONNECT_TIMEOUT_SECONDS, e.getStatus().getCode()),
             e);
       }
     }
+    return this;
   }
 
   public Channel channel(int client) {

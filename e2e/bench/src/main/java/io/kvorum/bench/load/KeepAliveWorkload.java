@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Renewals of leases: a lease and a stream for each client.
+/// Renews leases, with one lease and one stream per client.
 public final class KeepAliveWorkload implements BenchWorkload {
 
   private final List<Renewed> leases = new ArrayList<>();
@@ -63,7 +63,7 @@ public final class KeepAliveWorkload implements BenchWorkload {
               if (response.getTTL() > 0) {
                 taken().succeeded(0);
               } else {
-                taken().failed("the lease has ended");
+                taken().failed("the lease has expired");
               }
             }
 
@@ -82,7 +82,7 @@ public final class KeepAliveWorkload implements BenchWorkload {
     private Reply taken() {
       Reply reply = waiting;
       if (reply == null) {
-        throw new IllegalStateException("an answer that nobody waits for");
+        throw new IllegalStateException("a keep-alive response arrived without a request");
       }
       waiting = null;
       return reply;

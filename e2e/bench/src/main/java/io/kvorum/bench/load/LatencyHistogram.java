@@ -1,7 +1,5 @@
 package io.kvorum.bench.load;
 
-import java.util.Arrays;
-
 /// Counts durations in buckets whose width grows with the duration, so that every percentile is
 /// right within about two per cent. Written by one thread.
 public final class LatencyHistogram {
@@ -22,13 +20,6 @@ public final class LatencyHistogram {
     total++;
     sumNanos += nanos;
     maxNanos = Math.max(maxNanos, nanos);
-  }
-
-  public void add(LatencyHistogram other) {
-    Arrays.setAll(counts, i -> counts[i] + other.counts[i]);
-    total += other.total;
-    sumNanos += other.sumNanos;
-    maxNanos = Math.max(maxNanos, other.maxNanos);
   }
 
   public long total() {

@@ -4,7 +4,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Keeps the libraries quiet: what a user of a load program wants to read is its figures.
+/// Silences the libraries' logs, so that only the results are printed.
 public final class LibraryLogging {
 
   private LibraryLogging() {}

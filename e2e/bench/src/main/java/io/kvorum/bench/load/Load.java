@@ -79,8 +79,7 @@ public final class Load {
           : running.get(plan.duration().toSeconds() + DRAIN_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException e) {
       throw new IllegalStateException(
-          "%d requests are still not answered %d s after the end".formatted(active, DRAIN_SECONDS),
-          e);
+          "%d requests are still pending %d s after the run".formatted(active, DRAIN_SECONDS), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while under load", e);

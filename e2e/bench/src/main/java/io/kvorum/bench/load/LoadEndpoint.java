@@ -1,6 +1,6 @@
 package io.kvorum.bench.load;
 
-/// Where a member serves clients.
+/// A member's client address.
 ///
 /// @param secure whether its URL says that it speaks TLS
 public record LoadEndpoint(String host, int port, boolean secure) {
@@ -29,7 +29,8 @@ public record LoadEndpoint(String host, int port, boolean secure) {
       // Falls through to the one message for all that is wrong with it.
     }
     throw new IllegalArgumentException(
-        "--endpoints: '%s' is no endpoint; write host:port, as 127.0.0.1:2379".formatted(text));
+        "--endpoints: '%s' is not an endpoint; write host:port, such as 127.0.0.1:2379"
+            .formatted(text));
   }
 
   @Override

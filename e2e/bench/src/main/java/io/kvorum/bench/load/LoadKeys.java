@@ -13,7 +13,7 @@ public record LoadKeys(int size, long space, boolean sequential) {
   public LoadKeys {
     if (size < 1 || size > MAX_SIZE) {
       throw new IllegalArgumentException(
-          "--key-size is %d; it must lie between 1 and %d".formatted(size, MAX_SIZE));
+          "--key-size is %d; it must be between 1 and %d".formatted(size, MAX_SIZE));
     }
     if (space < 1) {
       throw new IllegalArgumentException(

@@ -2,7 +2,7 @@ package io.kvorum.bench.load;
 
 import java.time.Duration;
 
-/// How much load to make.
+/// The size and pace of a load.
 ///
 /// @param clients logical clients, each with one request at a time
 /// @param total how many requests at most; 0 for no limit
@@ -19,21 +19,21 @@ public record LoadPlan(int clients, long total, Duration duration, double rate) 
       throw new IllegalArgumentException("--total and --rate must not be negative");
     }
     if (total == 0 && duration.isZero()) {
-      throw new IllegalArgumentException("one of --total and --duration is needed");
+      throw new IllegalArgumentException("--total or --duration is required");
     }
   }
 
-  /// The same plan counted in what each request brings about.
+  /// Scales the plan by the number of events per request.
   public LoadPlan times(long factor) {
     return new LoadPlan(clients, total * factor, duration, rate * factor);
   }
 
-  /// So many requests, as fast as they are answered.
+  /// A fixed number of requests at full speed.
   public static LoadPlan of(int clients, long total) {
     return new LoadPlan(clients, total, Duration.ZERO, 0);
   }
 
-  /// As many requests as are answered in a time.
+  /// Requests at full speed for a duration.
   public static LoadPlan during(int clients, Duration duration) {
     return new LoadPlan(clients, 0, duration, 0);
   }

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.math.BigDecimal;
 
-/// Outcomes as a person or a program reads them.
+/// Formats the results of a load as text or JSON.
 public final class LoadReport {
 
   private static final double[] SHARES = {0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 0.999};
@@ -53,8 +53,8 @@ public final class LoadReport {
                 outcome.watchers(),
                 outcome.latencies().total(),
                 outcome.ratePerSecond()));
-    appendLatencies(text, "From a put's sending to its event", outcome.latencies());
-    appendLatencies(text, "From a put's sending to its answer", outcome.puts().latencies());
+    appendLatencies(text, "Latency from put to event", outcome.latencies());
+    appendLatencies(text, "Latency of puts", outcome.puts().latencies());
     appendErrors(text, outcome.puts());
     outcome
         .faults()

@@ -3,7 +3,7 @@ package io.kvorum.bench.load;
 import java.util.SequencedMap;
 import java.util.SortedMap;
 
-/// What a load measured.
+/// The measurements of a load.
 ///
 /// @param latencies of all requests that succeeded
 /// @param kinds the same for each kind of request, where there are several

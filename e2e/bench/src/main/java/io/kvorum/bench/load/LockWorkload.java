@@ -13,14 +13,14 @@ import io.kvorum.node.proto.lock.LockResponse;
 import io.kvorum.node.proto.lock.UnlockRequest;
 import java.util.function.Consumer;
 
-/// Taking a lock and freeing it.
+/// Acquires and releases a lock.
 public final class LockWorkload implements BenchWorkload {
 
   private final Connections connections;
   private final LoadKeys names;
   private final long[] leases;
 
-  /// @param ttlSeconds of the leases that hold the locks: what a load leaves ends with them
+  /// @param ttlSeconds the TTL of the locks' leases
   public LockWorkload(Connections connections, LoadKeys names, int clients, long ttlSeconds) {
     this.connections = connections;
     this.names = names;

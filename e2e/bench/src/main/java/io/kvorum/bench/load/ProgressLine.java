@@ -7,7 +7,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/// One line on standard error, renewed each second, with what has been done so far.
+/// A progress line on standard error, updated every second.
 public final class ProgressLine implements AutoCloseable {
 
   private static final int LINE_WIDTH = 70;

@@ -9,12 +9,12 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 
-/// Calls whose messages stay bytes.
+/// gRPC methods that skip protobuf parsing, to keep the load generator cheap.
 public final class RawCalls {
 
   private RawCalls() {}
 
-  /// A call of which only the response's length is told.
+  /// A unary call that yields only the length of its response.
   public static MethodDescriptor<byte[], Integer> unary(MethodDescriptor<?, ?> method) {
     return MethodDescriptor.<byte[], Integer>newBuilder()
         .setType(MethodDescriptor.MethodType.UNARY)

@@ -9,20 +9,22 @@ import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.etcd.TxnRequest;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
-/// One kind of call and the bytes of its requests. To leave the machine to the servers, a request
-/// is encoded once and only its keys replaced, and of a response only the length is looked at.
+/// A request that is encoded once; only its keys are replaced for each call. This leaves the CPU to
+/// the servers.
 ///
 /// @param template the request with blank keys
 /// @param slots where the keys stand in it
-/// @param stampOffset where eight bytes take the moment of sending; -1 for nowhere
+/// @param stampOffset the offset of the eight-byte send timestamp, or -1 for none
 /// @param minResponseBytes a shorter response means that a wanted key was not there
-/// @param answered is told the key of each request that succeeded
+/// @param answered receives the key of each successful request
 @SuppressWarnings("ArrayRecordComponent") // the template and the slots are never changed
 public record RequestTemplate(
     String name,
@@ -51,11 +53,11 @@ public record RequestTemplate(
         key -> PutRequest.newBuilder().setKey(key.at(0)).setValue(value(valueBytes)).build());
   }
 
-  /// Puts whose values begin with the moment of sending, as [System#nanoTime] has it.
+  /// Puts whose values start with the [System#nanoTime] of sending.
   static RequestTemplate stampedPut(LoadKeys keys, int valueBytes, LongConsumer answered) {
     if (valueBytes < Long.BYTES) {
       throw new IllegalArgumentException(
-          "--val-size is %d; the moment of the put needs %d bytes"
+          "--val-size is %d; the timestamp in each value needs %d bytes"
               .formatted(valueBytes, Long.BYTES));
     }
     RequestTemplate put = put(keys, valueBytes);
@@ -136,7 +138,9 @@ public record RequestTemplate(
       keys.write((keyNumber + slot.distance()) % keys.space(), request, slot.offset());
     }
     if (stampOffset >= 0) {
-      Stamp.write(System.nanoTime(), request, stampOffset);
+      ByteBuffer.wrap(request)
+          .order(ByteOrder.LITTLE_ENDIAN)
+          .putLong(stampOffset, System.nanoTime());
     }
     return request;
   }
@@ -183,7 +187,7 @@ public record RequestTemplate(
             .toByteArray();
     if (largest[0] >= keys.space()) {
       throw new IllegalArgumentException(
-          "--key-space-size is %d; a request of %d different keys needs as many"
+          "--key-space-size is %d; each request needs %d distinct keys"
               .formatted(keys.space(), largest[0] + 1));
     }
     Slot[] slots =

@@ -19,7 +19,7 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/// Who the load says it is, and whom it trusts: the client's flags.
+/// The load generator's TLS and authentication options.
 public final class SecurityOptions {
 
   private static final Metadata.Key<String> TOKEN =
@@ -29,30 +29,27 @@ public final class SecurityOptions {
   @Option(
       names = "--cacert",
       paramLabel = "FILE",
-      description = "Certificates that the members' certificates must come from.")
+      description = "CA certificates to verify servers with.")
   @Nullable String trusted;
 
-  @Option(names = "--cert", paramLabel = "FILE", description = "The client's certificate.")
+  @Option(names = "--cert", paramLabel = "FILE", description = "Client certificate.")
   @Nullable String certificate;
 
-  @Option(names = "--key", paramLabel = "FILE", description = "Its private key.")
+  @Option(names = "--key", paramLabel = "FILE", description = "Private key of --cert.")
   @Nullable String key;
 
   @Option(
       names = "--insecure-skip-tls-verify",
-      description = "Speak TLS with whoever answers. For tests only.")
+      description = "Use TLS without verifying servers. For tests only.")
   boolean skipsVerification;
 
   @Option(
       names = "--user",
       paramLabel = "NAME[:PASSWORD]",
-      description = "The user, where authentication is on.")
+      description = "User to authenticate as.")
   @Nullable String user;
 
-  @Option(
-      names = "--password",
-      paramLabel = "PASSWORD",
-      description = "The user's password, if --user has none.")
+  @Option(names = "--password", paramLabel = "PASSWORD", description = "Password of --user.")
   @Nullable String password;
 
   /// Sets up TLS if the endpoint or a flag asks for it.
@@ -78,7 +75,7 @@ public final class SecurityOptions {
             PemFile.read("--key", key, IllegalArgumentException::new).key(),
             certificates("--cert", certificate));
       } else if (certificate != null || key != null) {
-        throw new IllegalArgumentException("--cert and --key go together; one of them is missing");
+        throw new IllegalArgumentException("--cert and --key must be set together");
       }
       builder.sslContext(tls.build());
     } catch (SSLException e) {
@@ -92,7 +89,7 @@ public final class SecurityOptions {
         .toArray(X509Certificate[]::new);
   }
 
-  /// What sends the user's token with every call, if there is a user.
+  /// Authenticates, and returns an interceptor that adds the token. Empty without `--user`.
   Optional<ClientInterceptor> authenticate(Channel channel) {
     if (user == null) {
       return Optional.empty();
@@ -118,7 +115,7 @@ public final class SecurityOptions {
       headers.put(TOKEN, token);
       return Optional.of(MetadataUtils.newAttachHeadersInterceptor(headers));
     } catch (StatusRuntimeException e) {
-      throw new IllegalStateException("the user is refused: " + e.getStatus(), e);
+      throw new IllegalStateException("authentication failed: " + e.getStatus(), e);
     }
   }
 }

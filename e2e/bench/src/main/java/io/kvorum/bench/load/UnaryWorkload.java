@@ -7,7 +7,7 @@ import io.grpc.Status;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/// Calls with one request and one response, of one kind, or of two kinds mixed at random.
+/// Sends unary calls of one kind, or of two kinds mixed at random.
 public final class UnaryWorkload implements BenchWorkload {
 
   private final Connections connections;
@@ -74,7 +74,7 @@ public final class UnaryWorkload implements BenchWorkload {
       if (!status.isOk()) {
         reply.failed(status.getCode() + ": " + status.getDescription());
       } else if (responseBytes < requests.minResponseBytes()) {
-        reply.failed("the key is not there (put --sequential-keys writes the key space)");
+        reply.failed("key not found (put --sequential-keys writes the key space)");
       } else {
         requests.answered().accept(key);
         reply.succeeded(kind);

@@ -9,9 +9,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 
-/// Watchers, and puts to the keys that they watch. Puts and watchers have an event loop each, so
-/// that neither is late for the other's sake; each event says when its put was sent.
+/// Watches keys and writes them. Puts and watchers have separate event loops, so neither delays the
+/// other. Each value carries the time its put was sent.
 public final class WatchLoad implements AutoCloseable {
 
   private static final long CREATE_SECONDS = 60;
@@ -99,10 +100,6 @@ public final class WatchLoad implements AutoCloseable {
     return delivered.sum();
   }
 
-  public int watchers() {
-    return watchers;
-  }
-
   /// Puts as planned, and waits until every watcher has got every event that is due to it. May be
   /// called again.
   public WatchLoadResult run(Connections putting, LoadPlan plan, int valueBytes) {
@@ -118,7 +115,7 @@ public final class WatchLoad implements AutoCloseable {
       double seconds = Math.max(1, newestEvent - begun) / 1e9;
       long missing = expected - latencies.total();
       if (missing > 0) {
-        faults.merge("an event never came", missing, Long::sum);
+        faults.merge("missing event", missing, Long::sum);
       }
       var result =
           new WatchLoadResult(outcome, watchers, seconds, latencies, new TreeMap<>(faults));
@@ -146,7 +143,7 @@ public final class WatchLoad implements AutoCloseable {
     });
   }
 
-  /// Slow is not stalled: as long as events come, there is hope for the rest.
+  /// Keeps waiting as long as events arrive.
   private void awaitOrStall(CompletableFuture<Void> all) {
     long before = -1;
     while (!all.isDone() && delivered() != before) {
@@ -164,13 +161,9 @@ public final class WatchLoad implements AutoCloseable {
     }
   }
 
-  private interface Question<T> {
-    T ask();
-  }
-
-  private <T> T onLoop(Question<T> question) {
+  private <T> T onLoop(Supplier<T> task) {
     var answer = new CompletableFuture<T>();
-    watching.loop().execute(() -> answer.complete(question.ask()));
+    watching.loop().execute(() -> answer.complete(task.get()));
     return await(answer, CREATE_SECONDS, "the event loop of the watchers is stuck");
   }
 

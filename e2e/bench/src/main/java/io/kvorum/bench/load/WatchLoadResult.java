@@ -2,11 +2,11 @@ package io.kvorum.bench.load;
 
 import java.util.SortedMap;
 
-/// What watchers saw of a load of puts.
+/// The measurements of a watch load.
 ///
 /// @param seconds from the first put to the last event
 /// @param latencies of all events, from the sending of the put
-/// @param faults what a watch must not do, and how often it did
+/// @param faults violations of the watch guarantees, with their counts
 public record WatchLoadResult(
     LoadResult puts,
     int watchers,

@@ -18,14 +18,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 
-/// One watch stream with its watchers. Responses are walked as bytes: of an event only the revision
-/// and the stamp of its value are read.
+/// One watch stream. It scans responses as bytes, and reads only each event's revision and
+/// timestamp.
 final class WatchLoadStream extends ClientCall.Listener<byte[]> {
 
   /// Responses that may be on their way before the first is looked at.
   private static final int RESPONSES_AHEAD = 64;
 
-  /// Who is told what comes.
+  /// Receives the stream's events.
   interface Sink {
     void created();
 
@@ -70,7 +70,7 @@ final class WatchLoadStream extends ClientCall.Listener<byte[]> {
     try {
       read(CodedInputStream.newInstance(message));
     } catch (IOException e) {
-      throw new UncheckedIOException("a watch response that cannot be read", e);
+      throw new UncheckedIOException("cannot parse a watch response", e);
     }
     call.request(1);
   }
@@ -129,7 +129,7 @@ final class WatchLoadStream extends ClientCall.Listener<byte[]> {
             sink.event(in.readRawLittleEndian64(), now);
             in.skipRawBytes(length - Long.BYTES);
           } else {
-            sink.fault("somebody else writes the keys, too");
+            sink.fault("another client writes the same keys");
             in.skipRawBytes(length);
           }
         }
@@ -140,11 +140,11 @@ final class WatchLoadStream extends ClientCall.Listener<byte[]> {
 
   private void checkOrder(long id, long revision) {
     if (id < 0 || id >= newest.length) {
-      sink.fault("an event for a watch that nobody created");
+      sink.fault("event for an unknown watch");
       return;
     }
     if (revision <= newest[(int) id]) {
-      sink.fault("an event out of order, or twice");
+      sink.fault("duplicate or out-of-order event");
     }
     newest[(int) id] = revision;
   }

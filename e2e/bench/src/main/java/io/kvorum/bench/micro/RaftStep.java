@@ -23,7 +23,7 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 
-/// A batch from its proposal to its application, by consensus of one member over a log in memory.
+/// Proposes and commits a batch on a single member with an in-memory log.
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
@@ -58,7 +58,7 @@ public class RaftStep {
     raft.campaign();
     settle();
     if (!raft.isLeader()) {
-      throw new IllegalStateException("the only member does not lead");
+      throw new IllegalStateException("the single member did not become leader");
     }
   }
 

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/// A folder below the project's, on the disk that is measured.
+/// A temporary directory inside the project, so that it is on the disk being measured.
 record ScratchDirectory(Path folder) implements AutoCloseable {
 
   static ScratchDirectory make() {
@@ -16,7 +16,7 @@ record ScratchDirectory(Path folder) implements AutoCloseable {
       return new ScratchDirectory(
           Files.createTempDirectory(Files.createDirectories(base), "micro-"));
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot make a folder below " + base, e);
+      throw new UncheckedIOException("cannot create a directory in" + base, e);
     }
   }
 

@@ -109,7 +109,7 @@ class LoadTest {
 
     assertThat(outcome.errors())
         .containsExactly(
-            Map.entry("the key is not there (put --sequential-keys writes the key space)", 5L));
+            Map.entry("key not found (put --sequential-keys writes the key space)", 5L));
   }
 
   @Test
@@ -144,7 +144,7 @@ class LoadTest {
     assertThatThrownBy(() -> new LoadKeys(2, 1_000, false))
         .hasMessage("--key-size 2 is too small for --key-space-size 1000: 3 bytes are needed");
     assertThatThrownBy(() -> LoadEndpoint.parse("host"))
-        .hasMessageStartingWith("--endpoints: 'host' is no endpoint");
+        .hasMessageStartingWith("--endpoints: 'host' is not an endpoint");
     assertThat(LoadEndpoint.parse("http://127.0.0.1:2379")).hasToString("127.0.0.1:2379");
   }
 }

@@ -55,8 +55,8 @@ class RequestTemplateTest {
   @Test
   void moreKeysThanThereAreAreRefused() {
     assertThatThrownBy(() -> RequestTemplate.putTxn(TEN_KEYS, 11, 5))
-        .hasMessage("--key-space-size is 10; a request of 11 different keys needs as many");
+        .hasMessage("--key-space-size is 10; each request needs 11 distinct keys");
     assertThatThrownBy(() -> RequestTemplate.stampedPut(TEN_KEYS, 7, _ -> {}))
-        .hasMessage("--val-size is 7; the moment of the put needs 8 bytes");
+        .hasMessage("--val-size is 7; the timestamp in each value needs 8 bytes");
   }
 }

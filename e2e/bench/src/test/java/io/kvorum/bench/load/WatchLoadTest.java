@@ -145,6 +145,6 @@ class WatchLoadTest {
   void aRevisionThatComesTwiceIsAFault() {
     repeating = true;
 
-    assertThat(run(1).faults()).containsKey("an event out of order, or twice");
+    assertThat(run(1).faults()).containsKey("duplicate or out-of-order event");
   }
 }
