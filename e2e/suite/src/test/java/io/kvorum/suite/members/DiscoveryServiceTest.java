@@ -93,10 +93,11 @@ final class DiscoveryServiceTest {
 
       assertThat(status(url + "/new")).endsWith("200");
       assertThat(status(url + "/new")).endsWith("200");
-      assertThat(status(url + "/new")).isEqualTo("no more than 3 tokens a minute\n429");
+      assertThat(status(url + "/new"))
+          .isEqualTo("rate limit exceeded: at most 3 tokens per minute\n429");
 
       store.member(0).program().kill();
-      assertThat(status(token)).contains("the store does not answer", "503");
+      assertThat(status(token)).contains("the backing cluster is unavailable", "503");
     }
   }
 

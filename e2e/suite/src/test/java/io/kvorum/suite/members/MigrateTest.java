@@ -238,7 +238,8 @@ final class MigrateTest {
     String from = "--source-endpoints=" + etcd.endpoints();
     refused("needs --source-endpoints", "migrate");
     refused("the same member", "migrate", from, "--endpoints=" + etcd.endpoints());
-    refused("holds ", "migrate", from, "--endpoints=" + kvorum.endpoints(), "--user=root:new");
+    refused(
+        "already has ", "migrate", from, "--endpoints=" + kvorum.endpoints(), "--user=root:new");
     refused(
         "ahead of the source",
         "migrate",
@@ -246,7 +247,7 @@ final class MigrateTest {
         "--source-user=root:new",
         "--endpoints=" + etcd.endpoints(),
         "--keep-revisions");
-    refused("neither --prefix", "migrate", from, "--keep-revisions", "--prefix=k/");
+    refused("combined with --prefix", "migrate", from, "--keep-revisions", "--prefix=k/");
   }
 
   private static void refused(String reason, String... words) {

@@ -28,7 +28,7 @@ final class V2CopyTest {
       assertThat(ctl(member, "set", "/greeting", "hello").output()).isEqualTo("hello\n");
 
       Program.Result whileItRuns = backup(member, copy);
-      assertThat(whileItRuns.errors()).contains("runs; stop it first");
+      assertThat(whileItRuns.errors()).contains("is running; stop it first");
       assertThat(whileItRuns.exitCode()).isNotZero();
 
       member.program().terminate();

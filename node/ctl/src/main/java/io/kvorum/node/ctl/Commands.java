@@ -1,13 +1,14 @@
 package io.kvorum.node.ctl;
 
+import io.kvorum.node.ctl.command.CompletionCommand;
 import io.kvorum.node.ctl.command.Subcommand;
+import io.kvorum.node.ctl.command.Subcommand.Group;
 import io.kvorum.node.ctl.discovery.DiscoveryCommand;
 import io.kvorum.node.ctl.migrate.MigrateCommand;
 import io.kvorum.node.ctl.migrate.MirrorCommand;
 import io.kvorum.node.ctl.snapshot.SnapshotCommands;
 import io.kvorum.node.ctl.v3.AuthCommands;
 import io.kvorum.node.ctl.v3.CheckCommands;
-import io.kvorum.node.ctl.v3.DowngradeCommands;
 import io.kvorum.node.ctl.v3.EndpointCommands;
 import io.kvorum.node.ctl.v3.KeyValueCommands;
 import io.kvorum.node.ctl.v3.LeaseCommands;
@@ -19,15 +20,8 @@ import io.kvorum.node.ctl.v3.WatchCommand;
 import java.util.ArrayList;
 import java.util.List;
 
-/// All commands, in the groups of the help.
+/// All commands of API v3, grouped as the help lists them.
 final class Commands {
-
-  /// Commands that belong together.
-  record Group(String title, List<Subcommand> commands) {
-    Group {
-      commands = List.copyOf(commands);
-    }
-  }
 
   static final List<Group> GROUPS =
       List.of(
@@ -40,53 +34,21 @@ final class Commands {
                   TxnCommand.TXN,
                   WatchCommand.WATCH,
                   KeyValueCommands.COMPACTION)),
+          new Group("Leases", LeaseCommands.ALL),
+          new Group("Locks and elections", LockCommands.ALL),
+          new Group("Members", MemberCommands.ALL),
+          new Group("Endpoints", EndpointCommands.ALL),
+          new Group("Maintenance", MaintenanceCommands.ALL),
+          new Group("Snapshots", SnapshotCommands.ALL),
+          new Group("Authentication", AuthCommands.ALL),
+          new Group("Migration", List.of(MigrateCommand.MIGRATE, MirrorCommand.MAKE_MIRROR)),
+          new Group("Load tests", List.of(CheckCommands.PERFORMANCE, CheckCommands.DATA_SCALE)),
           new Group(
-              "Leases",
+              "Other",
               List.of(
-                  LeaseCommands.GRANT,
-                  LeaseCommands.REVOKE,
-                  LeaseCommands.TIME_TO_LIVE,
-                  LeaseCommands.LIST,
-                  LeaseCommands.KEEP_ALIVE)),
-          new Group(
-              "Members",
-              List.of(
-                  MemberCommands.LIST,
-                  MemberCommands.ADD,
-                  MemberCommands.REMOVE,
-                  MemberCommands.UPDATE,
-                  MemberCommands.PROMOTE,
-                  MaintenanceCommands.MOVE_LEADER)),
-          new Group(
-              "Endpoints",
-              List.of(
-                  EndpointCommands.HEALTH,
-                  EndpointCommands.STATUS,
-                  EndpointCommands.HASH,
-                  MaintenanceCommands.ALARM_LIST,
-                  MaintenanceCommands.ALARM_DISARM,
-                  MaintenanceCommands.DEFRAGMENT)),
-          new Group(
-              "Backups",
-              List.of(
-                  SnapshotCommands.SAVE,
-                  SnapshotCommands.STATUS,
-                  SnapshotCommands.HASH,
-                  SnapshotCommands.RESTORE)),
-          new Group(
-              "Moving and mirroring", List.of(MigrateCommand.MIGRATE, MirrorCommand.MAKE_MIRROR)),
-          new Group("Services", List.of(DiscoveryCommand.DISCOVERY)),
-          new Group("Load", List.of(CheckCommands.PERFORMANCE, CheckCommands.DATA_SCALE)),
-          new Group(
-              "Downgrades",
-              List.of(
-                  DowngradeCommands.VALIDATE, DowngradeCommands.ENABLE, DowngradeCommands.CANCEL)),
-          new Group("Locks and elections", List.of(LockCommands.LOCK, LockCommands.ELECT)),
-          new Group("Authentication", AuthCommands.AUTH),
-          new Group("Users", AuthCommands.USERS),
-          new Group("Roles", AuthCommands.ROLES),
-          new Group(
-              "This program", List.of(CompletionCommand.COMPLETION, MaintenanceCommands.VERSION)));
+                  DiscoveryCommand.DISCOVERY,
+                  CompletionCommand.of(Commands::all),
+                  MaintenanceCommands.VERSION)));
 
   private Commands() {}
 

@@ -2,6 +2,7 @@ package io.kvorum.node.ctl;
 
 import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.command.CommandParser;
+import io.kvorum.node.ctl.command.Help;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.ParsedCommand;
 import io.kvorum.node.ctl.console.Console;
@@ -12,11 +13,16 @@ import io.kvorum.node.ctl.format.OutputFormat;
 import io.kvorum.node.ctl.v2.V2Ctl;
 import java.io.IOException;
 import java.util.List;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 
-/// Runs one command line: reads it, does it, and turns every failure into a line and an exit code.
+/// Parses and runs one command line, and turns a failure into a message and an exit code.
 final class Ctl {
 
   private static final CommandParser PARSER = new CommandParser(Commands.all(), CtlConfig.FLAGS);
+
+  /// A field, because `java.util.logging` drops the level of a logger that is garbage collected.
+  private static final Logger LIBRARY_LOG = Logger.getLogger("");
 
   private Ctl() {}
 
@@ -39,11 +45,12 @@ final class Ctl {
     }
     try {
       switch (PARSER.parse(words)) {
-        case CommandParser.Request.Help(String path) -> console.output().text(Help.on(path));
+        case CommandParser.Request.Help(String path) ->
+            console.output().text(Help.on(path, Commands.GROUPS));
         case CommandParser.Request.Run(ParsedCommand line) -> {
           CtlConfig settings = CtlConfig.of(line.flags(), console);
           OutputFormat.check(settings.writeOut());
-          Diagnostics.set(settings.debug());
+          LIBRARY_LOG.setLevel(settings.debug() ? Level.INFO : Level.OFF);
           try (var invocation = new Invocation(settings, line, console)) {
             line.command().action().run(invocation);
           }

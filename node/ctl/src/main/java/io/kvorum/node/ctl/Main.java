@@ -15,10 +15,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// The process: arguments and environment as the bytes they are, unbuffered streams, exit code.
+/// The entry point. It passes arguments and environment variables on as raw bytes.
 ///
-/// The JVM decodes arguments in the locale's charset, which destroys keys that are no text in it.
-/// On Linux the bytes themselves stand in /proc, so they are taken from there.
+/// The JVM decodes arguments in the locale's charset, which corrupts binary keys. On Linux the
+/// original bytes are read from `/proc` instead.
 public final class Main {
 
   /// Set in the image, where the command is a `#!` file: the kernel passes that file's path first.

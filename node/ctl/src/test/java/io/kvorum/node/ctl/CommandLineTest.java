@@ -77,7 +77,7 @@ final class CommandLineTest {
         "e health | 1 | unknown command \"e\" for \"kvorum ctl\"",
         "lease bogus | 1 | unknown command \"bogus\" for \"kvorum ctl lease\"",
         "get --bogus x | 1 | unknown flag: --bogus",
-        "put --prefix x y | 1 | unknown flag: --prefix is no flag of \"put\"",
+        "put --prefix x y | 1 | unknown flag: --prefix is not a flag of \"put\"",
         "get -z x | 1 | unknown shorthand flag: 'z' in -z",
         "get x --limit | 1 | flag needs an argument: --limit",
         "get x -w | 1 | flag needs an argument: 'w' in -w",

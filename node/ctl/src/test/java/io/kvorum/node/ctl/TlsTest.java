@@ -166,7 +166,7 @@ final class TlsTest {
         .isEqualTo("Error: open " + file("none") + ": no such file or directory\n");
     Files.writeString(folder.resolve("text"), "nothing of use\n");
     CommandRun wrong = ctl("get", "k", "--cacert", file("text"));
-    assertThat(wrong.errors()).contains("TLS files are not usable", "holds no certificate");
+    assertThat(wrong.errors()).contains("cannot load the TLS files", "holds no certificate");
     assertThat(wrong.exitCode()).isEqualTo(128);
   }
 }

@@ -264,7 +264,7 @@ final class V2EtcdctlTest {
     try (var without = new EtcdServer(folder)) {
       Printed refused = own(List.of("--endpoints", without.endpoint(), "get", "a"), "");
       assertThat(refused.exitCode()).isEqualTo(4);
-      assertThat(refused.errors()).contains("no API v2 is served there");
+      assertThat(refused.errors()).contains("API v2 is not enabled");
     }
   }
 

@@ -1,13 +1,12 @@
 package io.kvorum.node.ctl.client;
 
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
+import io.kvorum.node.ctl.client.FlowControlledWatch.Delivery;
 import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.console.ExitStatus;
-import io.kvorum.node.proto.etcd.WatchGrpc;
-import io.kvorum.node.proto.etcd.WatchProgressRequest;
-import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
 import java.io.IOException;
@@ -22,19 +21,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/// All changes of a store from one revision on, a whole revision at a time and in their order,
-/// however often the watch behind it moves to another endpoint. For one thread.
+/// The changes of a key range from a revision on, in order and one revision at a time. The watch
+/// resumes at another endpoint when it breaks. Not thread-safe.
 ///
-/// The next answer is asked for when the one before it is taken, so whoever is slow slows the
-/// store's sending and nothing piles up here.
+/// The next response is requested only after the previous one is consumed, so memory is bounded.
 public final class ChangeFeed implements AutoCloseable {
 
   private static final Duration RECONNECT_PAUSE = Duration.ofMillis(200);
 
-  /// A store that cannot be watched for so long has failed.
+  /// The feed fails if it cannot watch for this long.
   private static final Duration SILENCE_MAX = Duration.ofMinutes(5);
 
-  /// Answers that may wait: the one asked for and the end, of the old stream and the new one.
+  /// Room for one response and the end of the stream, for both the old and the new stream.
   private static final int SIGNALS_MAX = 8;
 
   private static final Metadata WITH_LEADER = new Metadata();
@@ -43,39 +41,33 @@ public final class ChangeFeed implements AutoCloseable {
     WITH_LEADER.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
   }
 
-  /// What a feed brings.
-  public sealed interface News {
+  /// An item of the feed.
+  public sealed interface Update {
     /// All changes of one revision, in their order.
-    record Changes(long revision, List<Event> events) implements News {
+    record Changes(long revision, List<Event> events) implements Update {
       public Changes {
         events = List.copyOf(events);
       }
     }
 
-    /// Everything up to this revision was brought.
-    record Progress(long revision) implements News {}
+    /// All changes up to this revision have been delivered.
+    record Progress(long revision) implements Update {}
 
-    /// What comes next is compacted; the feed has ended.
-    record Compacted(long revision) implements News {}
+    /// The next revision has been compacted. The feed ends.
+    record Compacted(long revision) implements Update {}
 
-    /// Nothing came in the time given.
-    record Quiet() implements News {}
-  }
-
-  private sealed interface Signal {
-    record Answered(Stream stream, WatchResponse response) implements Signal {}
-
-    record Broken(Stream stream, Status status) implements Signal {}
+    /// Nothing arrived before the timeout.
+    record Idle() implements Update {}
   }
 
   private final RemoteStore store;
-  private final BlockingQueue<Signal> signals = new ArrayBlockingQueue<>(SIGNALS_MAX);
-  private final Deque<News> news = new ArrayDeque<>();
+  private final BlockingQueue<Delivery> signals = new ArrayBlockingQueue<>(SIGNALS_MAX);
+  private final Deque<Update> updates = new ArrayDeque<>();
   private long next;
-  private @Nullable Stream stream;
+  private @Nullable FlowControlledWatch stream;
   private long brokenSince;
 
-  /// @param from the first revision it brings
+  /// @param from the first revision to deliver
   public ChangeFeed(RemoteStore store, long from) {
     this.store = store;
     this.next = from;
@@ -83,72 +75,64 @@ public final class ChangeFeed implements AutoCloseable {
   }
 
   private void open() {
-    var opened = new Stream();
-    stream = opened;
-    WatchGrpc.newStub(store.client().stream())
-        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(WITH_LEADER))
-        .watch(opened);
-    opened.send(
-        WatchRequest.newBuilder()
-            .setCreateRequest(store.scope().watch().setStartRevision(next))
-            .build());
+    Channel channel =
+        ClientInterceptors.intercept(
+            store.client().stream(), MetadataUtils.newAttachHeadersInterceptor(WITH_LEADER));
+    stream = FlowControlledWatch.open(channel, signals::offer);
+    stream.create(store.scope().watch().setStartRevision(next));
   }
 
-  /// Waits for what comes next, for a while.
-  public News next(Duration patience) throws CtlFailure, IOException {
-    long end = System.nanoTime() + patience.toNanos();
-    while (news.isEmpty()) {
-      Signal signal = poll(end - System.nanoTime());
+  /// Waits for the next update, up to a timeout.
+  public Update next(Duration timeout) throws CtlFailure, IOException {
+    long end = System.nanoTime() + timeout.toNanos();
+    while (updates.isEmpty()) {
+      Delivery signal = poll(end - System.nanoTime());
       switch (signal) {
         case null -> {
-          return new News.Quiet();
+          return new Update.Idle();
         }
-        case Signal.Answered(Stream from, WatchResponse response) -> {
+        case Delivery.Received(var from, WatchResponse response) -> {
           if (from.equals(stream)) {
             brokenSince = 0;
             take(response);
             from.requestNext();
           }
         }
-        case Signal.Broken(Stream from, Status status) -> {
+        case Delivery.Closed(var from, Status status) -> {
           if (from.equals(stream)) {
             reopen(status);
           }
         }
       }
     }
-    return news.remove();
+    return updates.remove();
   }
 
-  /// Asks how far the store is; the answer is a `Progress` behind all changes before it.
-  public void askProgress() {
+  /// Requests a `Progress` update, which follows all earlier changes.
+  public void requestProgress() {
     if (stream != null) {
-      stream.send(
-          WatchRequest.newBuilder()
-              .setProgressRequest(WatchProgressRequest.getDefaultInstance())
-              .build());
+      stream.requestProgress();
     }
   }
 
-  private @Nullable Signal poll(long nanos) throws CtlFailure {
+  private @Nullable Delivery poll(long nanos) throws CtlFailure {
     try {
       return signals.poll(Math.max(0, nanos), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw CtlFailure.of(ExitStatus.INTERRUPTED, "interrupted");
+      throw CtlFailure.interrupted();
     }
   }
 
   private void take(WatchResponse response) throws CtlFailure, IOException {
     if (response.getCompactRevision() != 0) {
       stream = null;
-      news.add(new News.Compacted(response.getCompactRevision()));
+      updates.add(new Update.Compacted(response.getCompactRevision()));
     } else if (response.getCanceled()) {
       takeCancel(response.getCancelReason());
     } else if (response.getEventsCount() > 0) {
       split(response.getEventsList());
     } else if (!response.getCreated() && response.getHeader().getRevision() >= next - 1) {
-      news.add(new News.Progress(response.getHeader().getRevision()));
+      updates.add(new Update.Progress(response.getHeader().getRevision()));
     }
   }
 
@@ -162,17 +146,17 @@ public final class ChangeFeed implements AutoCloseable {
     reopen(Status.UNAVAILABLE.withDescription(reason));
   }
 
-  /// An answer holds whole revisions, in order.
+  /// A response contains whole revisions, in order.
   private void split(List<Event> events) {
     var same = new ArrayList<Event>();
     for (Event event : events) {
       if (!same.isEmpty() && event.getKv().getModRevision() != revision(same)) {
-        news.add(new News.Changes(revision(same), same));
+        updates.add(new Update.Changes(revision(same), same));
         same.clear();
       }
       same.add(event);
     }
-    news.add(new News.Changes(revision(same), same));
+    updates.add(new Update.Changes(revision(same), same));
     next = revision(same) + 1;
   }
 
@@ -185,12 +169,12 @@ public final class ChangeFeed implements AutoCloseable {
     if (brokenSince == 0) {
       brokenSince = now;
     }
-    boolean passing =
+    boolean retriable =
         switch (status.getCode()) {
           case UNAVAILABLE, INTERNAL, CANCELLED -> true;
           default -> false;
         };
-    if (!passing || now - brokenSince > SILENCE_MAX.toNanos()) {
+    if (!retriable || now - brokenSince > SILENCE_MAX.toNanos()) {
       throw CtlFailure.error("cannot watch the source: " + RpcErrors.text(status));
     }
     LockSupport.parkNanos(RECONNECT_PAUSE.toNanos());
@@ -203,31 +187,6 @@ public final class ChangeFeed implements AutoCloseable {
     if (stream != null) {
       stream.cancel();
       stream = null;
-    }
-  }
-
-  /// One stream to a member.
-  private final class Stream extends FlowControlledWatch {
-
-    @Override
-    public void onNext(WatchResponse response) {
-      offer(new Signal.Answered(this, response));
-    }
-
-    @Override
-    public void onError(Throwable error) {
-      offer(new Signal.Broken(this, Status.fromThrowable(error)));
-    }
-
-    @Override
-    public void onCompleted() {
-      offer(new Signal.Broken(this, Status.UNAVAILABLE));
-    }
-
-    private void offer(Signal signal) {
-      if (!signals.offer(signal)) {
-        throw new IllegalStateException("more answers on a watch stream than were asked for");
-      }
     }
   }
 }

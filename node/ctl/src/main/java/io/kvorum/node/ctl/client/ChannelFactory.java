@@ -32,7 +32,7 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/// How connections are made: plaintext or TLS, time limits, one I/O thread for all.
+/// Creates gRPC channels, plaintext or TLS, that share one I/O thread.
 public final class ChannelFactory {
 
   /// Netty's pools, events and search for a logger pay off in servers; here they are a third of a
@@ -113,7 +113,7 @@ public final class ChannelFactory {
       return builder.build();
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       throw CtlFailure.badArguments(
-          "TLS files are not usable (cert %s, key %s, cacert %s): %s"
+          "cannot load the TLS files (cert %s, key %s, cacert %s): %s"
               .formatted(files.certFile(), files.keyFile(), files.caFile(), e.getMessage()));
     }
   }
@@ -123,7 +123,7 @@ public final class ChannelFactory {
     return file.isEmpty() ? Trust.machineAuthorities() : Pem.certificates(read(file));
   }
 
-  /// The same for other protocols.
+  /// The same TLS configuration for HTTP clients.
   public static SSLContext context(CtlConfig.Tls files) throws CtlFailure {
     if (tls(files) instanceof JdkSslContext jdk) {
       return jdk.context();

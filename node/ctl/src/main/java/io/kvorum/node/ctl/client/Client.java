@@ -13,6 +13,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
@@ -26,84 +27,78 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Calls to the store over its endpoints, one after the other.
+/// A gRPC client that fails over between endpoints and renews its auth token.
 ///
-/// The first endpoint is asked; when it cannot be reached, the next. A *read* that a member answers
-/// with Unavailable is asked again elsewhere; a *write* only when the request surely never left
-/// this process, because nobody knows what an unanswered write did.
+/// A *read* that fails with Unavailable is retried at the next endpoint. A *write* is retried only
+/// if the request never left this process, because the outcome of an unanswered write is unknown.
 public final class Client implements AutoCloseable {
 
-  /// Answers of Unavailable that a read may get before it gives up.
+  /// How many Unavailable responses a read tolerates.
   private static final int ANSWERED_ATTEMPTS_MAX = 100;
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-  /// A call given the channel to make it on.
-  @FunctionalInterface
-  public interface Call<T> extends Function<Channel, T> {}
-
   private final CtlConfig settings;
   private final ConsoleOutput errors;
   private final List<Connection> connections;
-  private final Caller caller;
+  private final Session session;
   private int current;
 
-  /// Who calls: the token that the store gave, and how to get the next one when it has forgotten
-  /// it. Clients of one command share it.
-  private static final class Caller {
+  /// The auth token and the credentials to renew it. All clients of a command share it.
+  private static final class Session {
     private volatile @Nullable AuthenticateRequest request;
     private volatile Metadata headers = new Metadata();
   }
 
   private Client(
-      CtlConfig settings, ConsoleOutput errors, List<Connection> connections, Caller caller) {
+      CtlConfig settings, ConsoleOutput errors, List<Connection> connections, Session session) {
     this.settings = settings;
     this.errors = errors;
     this.connections = List.copyOf(connections);
-    this.caller = caller;
+    this.session = session;
   }
 
-  /// Prepares connections to all endpoints (made when first used) and signs in when a user is set.
+  /// Creates a client and authenticates if a user is set. Connections open on first use.
   public static Client open(CtlConfig settings, Console console)
       throws CtlFailure, ConsoleOutput.Closed {
-    var client = over(settings, settings.endpoints(), console.errors(), new Caller());
+    var client = over(settings, settings.endpoints(), console.errors(), new Session());
     if (!settings.credentials().user().isEmpty()) {
-      client.signIn(console);
+      client.logIn(console);
     }
     return client;
   }
 
   private static Client over(
-      CtlConfig settings, List<ClientEndpoint> endpoints, ConsoleOutput errors, Caller caller)
+      CtlConfig settings, List<ClientEndpoint> endpoints, ConsoleOutput errors, Session session)
       throws CtlFailure {
     var connections = new ArrayList<Connection>();
     var transport = new ChannelFactory(settings);
     for (ClientEndpoint endpoint : endpoints) {
       connections.add(new Connection(endpoint, transport));
     }
-    return new Client(settings, errors, connections, caller);
+    return new Client(settings, errors, connections, session);
   }
 
-  /// A client of other endpoints with the same settings and identity.
+  /// A client for other endpoints, with the same settings and user.
   public Client of(List<ClientEndpoint> endpoints) throws CtlFailure {
-    return over(settings, endpoints, errors, caller);
+    return over(settings, endpoints, errors, session);
   }
 
   /// A client for another thread; it shares this one's connections, and this one closes them.
   public Client sharing() {
-    return new Client(settings, errors, connections, caller);
+    return new Client(settings, errors, connections, session);
   }
 
   /// One client for each endpoint, in order; they share this one's connections.
   public List<Client> each() {
     var clients = new ArrayList<Client>();
     for (Connection connection : connections) {
-      clients.add(new Client(settings, errors, List.of(connection), caller));
+      clients.add(new Client(settings, errors, List.of(connection), session));
     }
     return clients;
   }
@@ -112,58 +107,72 @@ public final class Client implements AutoCloseable {
     return connections.stream().map(Connection::endpoint).toList();
   }
 
-  /// The endpoint asked next.
+  /// The endpoints as etcdctl lists them in errors: `[a b]`.
+  public String describeEndpoints() {
+    return endpoints().stream()
+        .map(ClientEndpoint::text)
+        .collect(Collectors.joining(" ", "[", "]"));
+  }
+
+  /// The endpoint that gets the next call.
   public ClientEndpoint endpoint() {
     return connections.get(current).endpoint();
   }
 
-  public <T> T read(Call<T> call) throws CtlFailure, ConsoleOutput.Closed {
-    return call(call, true);
+  /// Makes a unary call that is safe to repeat.
+  public <Q, R> R read(MethodDescriptor<Q, R> method, Q request)
+      throws CtlFailure, ConsoleOutput.Closed {
+    return call(method, request, true);
   }
 
-  public <T> T write(Call<T> call) throws CtlFailure, ConsoleOutput.Closed {
-    return call(call, false);
+  /// Makes a unary call that is retried only if it was never sent.
+  public <Q, R> R write(MethodDescriptor<Q, R> method, Q request)
+      throws CtlFailure, ConsoleOutput.Closed {
+    return call(method, request, false);
   }
 
-  private <T> T call(Call<T> call, boolean repeatable) throws CtlFailure, ConsoleOutput.Closed {
+  private <Q, R> R call(MethodDescriptor<Q, R> method, Q request, boolean repeatable)
+      throws CtlFailure, ConsoleOutput.Closed {
     var deadline = deadline();
-    var troubles = new LinkedHashMap<String, String>();
+    var failures = new LinkedHashMap<String, String>();
     int answered = 0;
     boolean renewed = false;
     while (true) {
       Connection connection = connections.get(current);
       var trace = new Trace();
       try {
-        return call.apply(withDeadline(connection, deadline, trace));
+        Channel channel =
+            ClientInterceptors.intercept(connection.channel(), withHeaders(deadline, trace));
+        return ClientCalls.blockingUnaryCall(channel, method, CallOptions.DEFAULT, request);
       } catch (StatusRuntimeException e) {
         Status status = e.getStatus();
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-          throw outOfTime(troubles);
+          throw deadlineExceeded(failures);
         }
-        if (!renewed && isForgotten(status)) {
+        if (!renewed && isTokenExpired(status)) {
           renewed = true;
           authenticate();
           continue;
         }
-        if (status.getCode() != Status.Code.UNAVAILABLE || (trace.left && !repeatable)) {
+        if (status.getCode() != Status.Code.UNAVAILABLE || (trace.sent && !repeatable)) {
           throw CtlFailure.error(RpcErrors.text(status));
         }
-        if (trace.left && ++answered >= ANSWERED_ATTEMPTS_MAX) {
+        if (trace.sent && ++answered >= ANSWERED_ATTEMPTS_MAX) {
           throw CtlFailure.error(RpcErrors.text(status));
         }
-        troubles.put(connection.endpoint().text(), RpcErrors.connectionText(status));
+        failures.put(connection.endpoint().text(), RpcErrors.connectionText(status));
         next();
         if (deadline.isExpired()) {
-          throw outOfTime(troubles);
+          throw deadlineExceeded(failures);
         }
       }
     }
   }
 
-  /// Whether the store refused a token that was right once; then nothing was done.
-  private boolean isForgotten(Status status) {
+  /// Whether the server rejected an expired token. The request had no effect in that case.
+  private boolean isTokenExpired(Status status) {
     String text = status.getDescription() == null ? "" : status.getDescription();
-    return caller.request != null
+    return session.request != null
         && (text.equals("etcdserver: invalid auth token")
             || text.equals("etcdserver: revision of auth store is old"));
   }
@@ -172,7 +181,7 @@ public final class Client implements AutoCloseable {
     return Deadline.after(settings.commandTimeout().toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /// Turns to the next endpoint, with a pause after each round.
+  /// Switches to the next endpoint, with a pause after each full round.
   public void next() {
     current = (current + 1) % connections.size();
     if (current == 0) {
@@ -181,21 +190,17 @@ public final class Client implements AutoCloseable {
     connections.get(current).reconnect();
   }
 
-  private CtlFailure outOfTime(Map<String, String> troubles) throws ConsoleOutput.Closed {
-    for (Map.Entry<String, String> trouble : troubles.entrySet()) {
-      errors.line("endpoint " + trouble.getKey() + ": " + trouble.getValue());
+  private CtlFailure deadlineExceeded(Map<String, String> failures) throws ConsoleOutput.Closed {
+    for (Map.Entry<String, String> failure : failures.entrySet()) {
+      errors.line("endpoint " + failure.getKey() + ": " + failure.getValue());
     }
     return CtlFailure.error("context deadline exceeded");
   }
 
-  /// The channel of the current endpoint for a stream, which has no deadline but its own.
+  /// The current endpoint's channel without a deadline, for streams.
   public Channel stream() {
     return ClientInterceptors.intercept(
         connections.get(current).channel(), withHeaders(null, new Trace()));
-  }
-
-  private Channel withDeadline(Connection connection, Deadline deadline, Trace trace) {
-    return ClientInterceptors.intercept(connection.channel(), withHeaders(deadline, trace));
   }
 
   private ClientInterceptor withHeaders(@Nullable Deadline deadline, Trace trace) {
@@ -209,7 +214,7 @@ public final class Client implements AutoCloseable {
             next.newCall(method, traced)) {
           @Override
           public void start(Listener<R> listener, Metadata sent) {
-            sent.merge(caller.headers);
+            sent.merge(session.headers);
             super.start(listener, sent);
           }
 
@@ -230,10 +235,10 @@ public final class Client implements AutoCloseable {
     };
   }
 
-  /// Learns whether a request was handed to a living connection.
+  /// Records whether a request was written to a connection.
   private static final class Trace {
 
-    private volatile boolean left;
+    private volatile boolean sent;
 
     ClientStreamTracer.Factory factory() {
       return new ClientStreamTracer.Factory() {
@@ -243,7 +248,7 @@ public final class Client implements AutoCloseable {
           return new ClientStreamTracer() {
             @Override
             public void outboundHeaders() {
-              left = true;
+              Trace.this.sent = true;
             }
           };
         }
@@ -251,7 +256,7 @@ public final class Client implements AutoCloseable {
     }
   }
 
-  private void signIn(Console console) throws CtlFailure, ConsoleOutput.Closed {
+  private void logIn(Console console) throws CtlFailure, ConsoleOutput.Closed {
     String user = settings.credentials().user();
     String password = settings.credentials().password();
     int colon = user.indexOf(':');
@@ -261,7 +266,7 @@ public final class Client implements AutoCloseable {
     } else if (password.isEmpty()) {
       password = PasswordPrompt.password(console);
     }
-    caller.request = AuthenticateRequest.newBuilder().setName(user).setPassword(password).build();
+    session.request = AuthenticateRequest.newBuilder().setName(user).setPassword(password).build();
     try {
       authenticate();
     } catch (CtlFailure e) {
@@ -272,21 +277,20 @@ public final class Client implements AutoCloseable {
   }
 
   private void authenticate() throws CtlFailure, ConsoleOutput.Closed {
-    AuthenticateRequest request = caller.request;
+    AuthenticateRequest request = session.request;
     if (request == null) {
-      throw new IllegalStateException("nobody to sign in");
+      throw new IllegalStateException("no user to authenticate");
     }
-    // Nobody signs in with the token that was refused, nor once more when this is refused.
-    caller.request = null;
-    caller.headers = new Metadata();
+    // Do not send the rejected token, and do not recurse if this call is rejected too.
+    session.request = null;
+    session.headers = new Metadata();
     try {
-      String token =
-          read(channel -> AuthGrpc.newBlockingStub(channel).authenticate(request)).getToken();
+      String token = read(AuthGrpc.getAuthenticateMethod(), request).getToken();
       var headers = new Metadata();
       headers.put(TOKEN, token);
-      caller.headers = headers;
+      session.headers = headers;
     } finally {
-      caller.request = request;
+      session.request = request;
     }
   }
 

@@ -5,8 +5,8 @@ import io.kvorum.node.ctl.console.GoText;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Where a member serves clients. `text` is how the user wrote it, and how outputs name it; `host`
-/// of a unix socket is its file, and its port 0.
+/// A member's client address. `text` is the user's spelling, which the output repeats. For a unix
+/// socket, `host` is the file and `port` is 0.
 public record ClientEndpoint(String text, String host, int port, boolean secure) {
 
   private static final int PORT_MAX = 65_535;
@@ -42,20 +42,18 @@ public record ClientEndpoint(String text, String host, int port, boolean secure)
     } else if (host.indexOf(':') >= 0) {
       throw bad(text);
     }
-    if (!(GoText.unsigned(rest.substring(colon + 1), 10) instanceof GoText.Parsed.Value port)
-        || port.number() < 1
-        || port.number() > PORT_MAX) {
+    long port = GoText.unsigned(rest.substring(colon + 1), 10, _ -> bad(text));
+    if (port < 1 || port > PORT_MAX) {
       throw bad(text);
     }
-    return new ClientEndpoint(
-        text, host.isEmpty() ? "localhost" : host, (int) port.number(), secure);
+    return new ClientEndpoint(text, host.isEmpty() ? "localhost" : host, (int) port, secure);
   }
 
   public boolean isUnix() {
     return port == 0;
   }
 
-  /// Host and port as they stand in a URL; a unix socket is on this machine.
+  /// The authority part of a URL; `localhost` for a unix socket.
   public String authority() {
     if (isUnix()) {
       return "localhost";

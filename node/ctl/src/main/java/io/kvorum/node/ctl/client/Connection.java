@@ -4,7 +4,7 @@ import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import org.jspecify.annotations.Nullable;
 
-/// The connection to one endpoint, made when first used.
+/// The gRPC channel to one endpoint, created on first use.
 final class Connection implements AutoCloseable {
 
   private final ClientEndpoint endpoint;
@@ -27,7 +27,7 @@ final class Connection implements AutoCloseable {
     return channel;
   }
 
-  /// Ends the waiting time that follows a failed attempt to connect.
+  /// Skips the backoff that follows a failed connection attempt.
   synchronized void reconnect() {
     if (channel != null) {
       channel.resetConnectBackoff();

@@ -9,13 +9,12 @@ import io.kvorum.node.ctl.flags.FlagValues;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/// What holds for every command: which endpoints, how to reach them, how to print.
+/// The global flags of API v3: endpoints, timeouts, TLS, credentials and output format.
 public record CtlConfig(
     List<ClientEndpoint> endpoints,
     String writeOut,
@@ -44,9 +43,9 @@ public record CtlConfig(
     }
   }
 
-  /// Files of the client's side of TLS; an empty path is none.
+  /// The client's TLS files. An empty path means none.
   ///
-  /// @param serverName what servers must be by their certificates; empty: the host of the endpoint
+  /// @param serverName the name to verify in server certificates; empty for the endpoint's host
   public record Tls(
       String certFile,
       String keyFile,
@@ -61,7 +60,7 @@ public record CtlConfig(
     }
   }
 
-  /// `user` is `name` or `name:password`; empty: nobody.
+  /// `user` is `name` or `name:password`, or empty for no authentication.
   public record Credentials(String user, String password) {}
 
   private static final String PREFIX = "ETCDCTL_";
@@ -70,36 +69,30 @@ public record CtlConfig(
 
   private static final List<FlagSpec> OWN_FLAGS =
       List.of(
-          new FlagSpec(
+          FlagSpec.list(
               "endpoints",
-              FlagSpec.NO_LETTER,
-              FlagSpec.Kind.LIST,
               "127.0.0.1:2379",
-              "members to ask: host:port or URL, the next one when one cannot be reached"),
+              "members to connect to (host:port or URL), tried in order"),
           FlagSpec.text(
                   "write-out", "simple", "output format: simple, json, fields, table or protobuf")
               .withLetter('w'),
           FlagSpec.toggle("hex", "print keys and values as hexadecimal escapes"),
-          FlagSpec.duration(
-              "command-timeout", "5s", "how long a command may take, dialing included"),
-          FlagSpec.duration("dial-timeout", "2s", "how long one attempt to connect may take"),
-          FlagSpec.duration("keepalive-time", "2s", "how often an idle connection is probed"),
-          FlagSpec.duration("keepalive-timeout", "6s", "how long the answer to a probe may take"),
-          FlagSpec.number("max-request-bytes", "no larger request is sent; 0 is 2 MiB"),
-          FlagSpec.number("max-recv-bytes", "no larger response is taken; 0 is 2 GiB"),
-          FlagSpec.toggle("debug", "print settings and the client's log on stderr"),
-          FlagSpec.text("user", "", "name[:password]; asks for the password when it is missing"),
+          FlagSpec.duration("command-timeout", "5s", "timeout of a command, including connecting"),
+          FlagSpec.duration("dial-timeout", "2s", "timeout of one connection attempt"),
+          FlagSpec.duration("keepalive-time", "2s", "interval between keepalive pings"),
+          FlagSpec.duration("keepalive-timeout", "6s", "timeout of a keepalive ping"),
+          FlagSpec.number("max-request-bytes", "maximum request size; 0 means 2 MiB"),
+          FlagSpec.number("max-recv-bytes", "maximum response size; 0 means 2 GiB"),
+          FlagSpec.toggle("debug", "print the flags and the client's log to stderr"),
+          FlagSpec.text("user", "", "name[:password]; prompts if there is no password"),
           FlagSpec.text("password", "", "password of --user"),
           FlagSpec.text("cacert", "", "verify servers with this bundle of CA certificates (PEM)"),
           FlagSpec.text("cert", "", "the client's certificate (PEM)"),
           FlagSpec.text("key", "", "the client's private key (PEM)"),
-          new FlagSpec(
-              "insecure-transport",
-              FlagSpec.NO_LETTER,
-              FlagSpec.Kind.SWITCH,
-              "true",
-              "no TLS unless an endpoint or a certificate asks for it"),
-          FlagSpec.toggle("insecure-skip-tls-verify", "accept any server certificate (for tests)"));
+          FlagSpec.toggleOn(
+              "insecure-transport", "use TLS only for https endpoints or with TLS flags"),
+          FlagSpec.toggle(
+              "insecure-skip-tls-verify", "do not verify server certificates (for tests only)"));
 
   /// The flags of every command.
   public static final List<FlagSpec> FLAGS =
@@ -109,8 +102,8 @@ public record CtlConfig(
     endpoints = List.copyOf(endpoints);
   }
 
-  /// The same with more time for each call.
-  public CtlConfig within(Duration newCommandTimeout) {
+  /// A copy with another command timeout.
+  public CtlConfig withCommandTimeout(Duration newCommandTimeout) {
     return new CtlConfig(
         endpoints,
         writeOut,
@@ -124,8 +117,8 @@ public record CtlConfig(
         credentials);
   }
 
-  /// The same ways with another store.
-  public CtlConfig toward(List<ClientEndpoint> others, Tls tls, Credentials credentials) {
+  /// A copy for another cluster.
+  public CtlConfig forCluster(List<ClientEndpoint> others, Tls tls, Credentials credentials) {
     return new CtlConfig(
         others,
         writeOut,
@@ -139,7 +132,7 @@ public record CtlConfig(
         credentials);
   }
 
-  /// Reads the global flags; what the command line leaves open comes from the environment.
+  /// Reads the global flags, falling back to environment variables.
   public static CtlConfig of(FlagValues flags, Console console)
       throws CtlFailure, ConsoleOutput.Closed {
     addEnvironment(flags, console);
@@ -174,7 +167,7 @@ public record CtlConfig(
       }
     }
     for (FlagSpec flag : FLAGS) {
-      String variable = variable(flag);
+      String variable = flag.variable();
       unknown.remove(variable);
       String value = console.environment().getOrDefault(variable, "");
       if (value.isEmpty()) {
@@ -193,16 +186,12 @@ public record CtlConfig(
     }
   }
 
-  private static String variable(FlagSpec flag) {
-    return PREFIX + flag.name().replace('-', '_').toUpperCase(Locale.ROOT);
-  }
-
   private static void describe(FlagValues flags, ConsoleOutput errors) throws ConsoleOutput.Closed {
     var lines = new TreeSet<String>();
     for (FlagSpec flag : FLAGS) {
       String value = flag.name().equals("password") ? "" : flags.text(flag.name());
       lines.add(
-          variable(flag) + "=" + (flag.kind() == FlagSpec.Kind.LIST ? "[" + value + "]" : value));
+          flag.variable() + "=" + (flag.kind() == FlagSpec.Kind.LIST ? "[" + value + "]" : value));
     }
     for (String line : lines) {
       errors.line(line);

@@ -1,23 +1,38 @@
 package io.kvorum.node.ctl.client;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
+import java.util.List;
 
-/// The keys a command is about: from `start` up to `end`, which is not among them; an `end` of one
-/// zero byte leaves it open.
+/// The key range `[start, end)` in etcd's notation. An empty `end` selects the single key `start`,
+/// and a zero byte means no upper bound.
 public record KeySpan(ByteString start, ByteString end) {
 
-  private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
+  /// As a key, the lowest one; as the end of a range, no upper bound.
+  public static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
   public static final KeySpan EVERYTHING = new KeySpan(ZERO, ZERO);
 
-  /// All keys that start so; an empty prefix is all there are.
+  /// All keys with a prefix.
   public static KeySpan prefix(ByteString prefix) {
     return prefix.isEmpty() ? EVERYTHING : new KeySpan(prefix, endOfPrefix(prefix));
   }
 
-  /// The first key behind all that start so; open when there is none.
+  /// The range that a command's `KEY [END]` arguments and `--prefix` or `--from-key` select.
+  public static KeySpan of(List<ByteString> arguments, boolean prefix, boolean fromKey) {
+    ByteString key = arguments.getFirst();
+    if (prefix) {
+      return prefix(key);
+    }
+    if (fromKey) {
+      return new KeySpan(key.isEmpty() ? ZERO : key, ZERO);
+    }
+    return new KeySpan(key, arguments.size() > 1 ? arguments.get(1) : ByteString.EMPTY);
+  }
+
+  /// The range end for a prefix: the prefix with its last byte incremented.
   public static ByteString endOfPrefix(ByteString prefix) {
     for (int i = prefix.size() - 1; i >= 0; i--) {
       if (prefix.byteAt(i) != (byte) 0xFF) {
@@ -29,7 +44,7 @@ public record KeySpan(ByteString start, ByteString end) {
     return ZERO;
   }
 
-  /// From one key to another, both among them.
+  /// The range from `first` to `last`, inclusive.
   public static KeySpan between(ByteString first, ByteString last) {
     return new KeySpan(first, after(last));
   }
@@ -38,18 +53,22 @@ public record KeySpan(ByteString start, ByteString end) {
     return equals(EVERYTHING);
   }
 
-  /// The same without what stands before the key behind this one.
+  /// The part of this range after a key.
   public KeySpan behind(ByteString key) {
     return new KeySpan(after(key), end);
   }
 
-  /// The key next to this one.
+  /// The smallest key greater than this one.
   private static ByteString after(ByteString key) {
     return key.concat(ZERO);
   }
 
   public RangeRequest.Builder range() {
     return RangeRequest.newBuilder().setKey(start).setRangeEnd(end);
+  }
+
+  public DeleteRangeRequest.Builder delete() {
+    return DeleteRangeRequest.newBuilder().setKey(start).setRangeEnd(end);
   }
 
   public WatchCreateRequest.Builder watch() {

@@ -13,17 +13,17 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// A store whose contents a command copies or compares: what all such commands ask of it.
+/// A key range of a cluster, with the calls needed to copy and compare it.
 public record RemoteStore(Client client, KeySpan scope) {
 
   private static final int BUSY_ATTEMPTS_MAX = 200;
   private static final long BUSY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
   public RangeResponse range(RangeRequest request) throws CtlFailure, IOException {
-    return client.read(channel -> KVGrpc.newBlockingStub(channel).range(request));
+    return client.read(KVGrpc.getRangeMethod(), request);
   }
 
-  /// Its revision, and whose it is.
+  /// A current response header: revision, cluster ID and member ID.
   public ResponseHeader header() throws CtlFailure, IOException {
     return range(RangeRequest.newBuilder().setKey(scope.start()).setCountOnly(true).build())
         .getHeader();
@@ -37,11 +37,11 @@ public record RemoteStore(Client client, KeySpan scope) {
     return range(scope.range().setCountOnly(true).setRevision(revision).build()).getCount();
   }
 
-  /// Makes a transaction that may be made twice, until it is answered.
+  /// Commits an idempotent transaction, retrying while the server is overloaded.
   public TxnResponse commit(TxnRequest request) throws CtlFailure, IOException {
     for (int attempt = 1; ; attempt++) {
       try {
-        return client.read(channel -> KVGrpc.newBlockingStub(channel).txn(request));
+        return client.read(KVGrpc.getTxnMethod(), request);
       } catch (CtlFailure e) {
         if (!e.text().equals("etcdserver: too many requests") || attempt == BUSY_ATTEMPTS_MAX) {
           throw explained(e, request);
@@ -51,7 +51,7 @@ public record RemoteStore(Client client, KeySpan scope) {
     }
   }
 
-  /// Names the key and the way out where the store's own words don't.
+  /// Adds the key and a remedy to the server's error.
   private static CtlFailure explained(CtlFailure failure, TxnRequest request) {
     if (failure.text().equals("etcdserver: request is too large")) {
       return CtlFailure.error(

@@ -5,10 +5,10 @@ import io.kvorum.node.ctl.console.CtlFailure;
 import java.util.Locale;
 import java.util.Set;
 
-/// The text of a failed call, as etcdctl words it.
+/// Formats gRPC errors as etcdctl does.
 public final class RpcErrors {
 
-  /// Errors of etcd's table that arrive without their code.
+  /// Well-known etcd errors that arrive with the code Unknown.
   private static final Set<String> TABLED_BUT_UNKNOWN =
       Set.of(
           "etcdserver: re-configuration failed due to not enough started members",
@@ -18,12 +18,12 @@ public final class RpcErrors {
 
   private RpcErrors() {}
 
-  /// Whether a read came too late for its revision.
+  /// Whether the requested revision has been compacted.
   public static boolean isCompacted(CtlFailure failure) {
     return failure.text().equals(COMPACTED);
   }
 
-  /// An error of etcd's own table is shown as it is; any other with its gRPC code.
+  /// A well-known etcd error is shown as it is, any other with its gRPC code.
   public static String text(Status status) {
     String description = status.getDescription() == null ? "" : status.getDescription();
     if (description.startsWith("etcdserver: ")
@@ -36,7 +36,7 @@ public final class RpcErrors {
     return "rpc error: code = %s desc = %s".formatted(codeName(status.getCode()), description);
   }
 
-  /// Why a connection could not be made or was lost, in the words of the system.
+  /// The operating system's reason for a failed or lost connection.
   public static String connectionText(Status status) {
     Throwable cause = status.getCause();
     if (cause == null) {

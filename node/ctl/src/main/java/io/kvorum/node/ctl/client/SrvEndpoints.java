@@ -9,25 +9,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/// Members that DNS lists for clients.
+/// Discovers endpoints from DNS SRV records (`--discovery-srv`).
 public final class SrvEndpoints {
 
   static final List<FlagSpec> FLAGS =
       List.of(
           FlagSpec.text("discovery-srv", "", "domain whose SRV records list the members")
               .withLetter('d'),
-          FlagSpec.text("discovery-srv-name", "", "suffix of the names of these records"),
-          new FlagSpec(
-              "insecure-discovery",
-              FlagSpec.NO_LETTER,
-              FlagSpec.Kind.SWITCH,
-              "true",
-              "also take members that DNS lists without TLS"));
+          FlagSpec.text("discovery-srv-name", "", "suffix of the SRV service name"),
+          FlagSpec.toggleOn(
+              "insecure-discovery", "also accept SRV records of members without TLS"));
 
   private SrvEndpoints() {}
 
-  /// The endpoints as URLs, in the order in which they are to be tried; none when nobody asked for
-  /// discovery.
+  /// The endpoint URLs in the order to try them. Empty without `--discovery-srv`.
   public static List<String> find(FlagValues flags, ConsoleOutput errors)
       throws CtlFailure, ConsoleOutput.Closed {
     String domain = flags.text("discovery-srv");
@@ -54,7 +49,7 @@ public final class SrvEndpoints {
     };
   }
 
-  /// The name that members found by DNS must prove by their certificates; empty: their own.
+  /// The name to verify in the certificates of discovered members. Empty for their host names.
   public static String serverName(FlagValues flags) {
     return flags.on("insecure-discovery") ? "" : flags.text("discovery-srv");
   }

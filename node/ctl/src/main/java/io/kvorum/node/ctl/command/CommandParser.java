@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Reads command lines by the rules of etcdctl's users: flags stand anywhere, before or behind the
-/// command's words; `--name value`, `--name=value`, `-w value`, `-wvalue`; `--` ends the flags.
+/// Parses a command line as etcdctl does. Flags may appear before or after the command's name, as
+/// `--name value`, `--name=value`, `-w value` or `-wvalue`. `--` ends the flags.
 ///
 /// Words are raw text, one character per byte.
 public final class CommandParser {
@@ -38,7 +38,7 @@ public final class CommandParser {
   private final Map<String, FlagSpec> byName = new HashMap<>();
   private final Map<Character, FlagSpec> byLetter = new HashMap<>();
 
-  /// A parser of these commands; the global flags go with each of them.
+  /// Creates a parser. Every command accepts the global flags.
   public CommandParser(List<Subcommand> commands, List<FlagSpec> globals) {
     this.commands = List.copyOf(commands);
     this.globals = globals;
@@ -54,8 +54,7 @@ public final class CommandParser {
     }
   }
 
-  /// The flag of a name: what the command behind the words takes, if they name one already. Before
-  /// them a name means what it means to most.
+  /// Looks up a flag. If the words so far name a command, its definition of the flag wins.
   private @Nullable FlagSpec flag(String name, List<String> plain) {
     String path = "";
     for (String word : plain) {
@@ -132,8 +131,7 @@ public final class CommandParser {
     return path.isEmpty() ? word : word.isEmpty() ? path : path + " " + word;
   }
 
-  /// The word of a command that is meant at a place: that one, or the only one that begins so; ""
-  /// if there is none.
+  /// The command word at a position: an exact match or a unique prefix. Empty if there is none.
   private String word(String path, List<String> plain, int at) {
     if (at >= plain.size() || plain.get(at).isEmpty()) {
       return "";
@@ -168,7 +166,7 @@ public final class CommandParser {
               .findFirst()
               .orElseThrow(() ->
                   CtlFailure.error(
-                      "unknown flag: --%s is no flag of \"%s\""
+                      "unknown flag: --%s is not a flag of \"%s\""
                           .formatted(setting.flag().name(), command.path())));
       flags.set(flag, setting.value(), setting.shownAs());
     }
@@ -200,7 +198,7 @@ public final class CommandParser {
     return new Setting(flag, rest.removeFirst(), shownAs);
   }
 
-  /// A bundle of letters, as `-i` or `-wjson`; the first that takes a value takes the rest.
+  /// Parses shorthands such as `-i` or `-wjson`. A flag with a value consumes the rest of the word.
   private void shortFlags(String word, Deque<String> rest, List<Setting> settings)
       throws CtlFailure {
     for (int at = 1; at < word.length(); at++) {

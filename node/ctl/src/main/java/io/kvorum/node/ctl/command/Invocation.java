@@ -1,22 +1,23 @@
 package io.kvorum.node.ctl.command;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.ctl.flags.FlagValues;
 import io.kvorum.node.ctl.format.FieldsFormat;
 import io.kvorum.node.ctl.format.OutputFormat;
 import io.kvorum.node.ctl.format.Printout;
 import io.kvorum.node.ctl.format.SimpleFormat;
-import java.util.ArrayList;
+import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One run of a command: its settings, flags and arguments, and what it opens on demand.
+/// The context of one running command: flags, arguments, console and a lazily opened client.
 public final class Invocation implements AutoCloseable {
 
   private final CtlConfig settings;
@@ -44,14 +45,8 @@ public final class Invocation implements AutoCloseable {
     return line.arguments();
   }
 
-  /// The arguments before `--`, all when there is none.
-  public List<ByteString> argumentsBeforeDash() {
-    return line.arguments().subList(0, line.beforeDash());
-  }
-
-  /// The arguments behind `--`.
-  public List<ByteString> argumentsBehindDash() {
-    return line.arguments().subList(line.beforeDash(), line.arguments().size());
+  public ParsedCommand line() {
+    return line;
   }
 
   /// An argument as text.
@@ -59,11 +54,18 @@ public final class Invocation implements AutoCloseable {
     return line.arguments().get(index).toStringUtf8();
   }
 
+  /// Fails with `message` unless there are exactly `count` arguments.
+  public void requireArguments(int count, String message) throws CtlFailure {
+    if (arguments().size() != count) {
+      throw CtlFailure.badArguments(message);
+    }
+  }
+
   public Console console() {
     return console;
   }
 
-  /// The connection to the store, opened when first asked for.
+  /// The client, which is opened on first use.
   public Client client() throws CtlFailure, ConsoleOutput.Closed {
     if (client == null) {
       client = Client.open(settings, console);
@@ -71,12 +73,40 @@ public final class Invocation implements AutoCloseable {
     return client;
   }
 
-  /// Prints an answer in the chosen format.
-  public void print(Printout answer) throws CtlFailure, ConsoleOutput.Closed {
-    format.print(answer);
+  /// See [Client#read].
+  public <Q, R> R read(MethodDescriptor<Q, R> method, Q request) throws CtlFailure, IOException {
+    return client().read(method, request);
   }
 
-  /// Whether answers are printed in the plain format, which some commands add lines to.
+  /// See [Client#write].
+  public <Q, R> R write(MethodDescriptor<Q, R> method, Q request) throws CtlFailure, IOException {
+    return client().write(method, request);
+  }
+
+  /// Prints a result in the chosen format.
+  public void print(Printout result) throws CtlFailure, ConsoleOutput.Closed {
+    format.print(result);
+  }
+
+  /// Prints a response in the chosen format. The simple format prints `lines` instead.
+  public void print(Message response, List<String> lines) throws CtlFailure, ConsoleOutput.Closed {
+    format.print(new Printout.Text(response, lines));
+  }
+
+  public void print(Message response, String line) throws CtlFailure, ConsoleOutput.Closed {
+    print(response, List.of(line));
+  }
+
+  /// Prints a line on standard output, whatever the format.
+  public void println(String line) throws ConsoleOutput.Closed {
+    console.output().line(line);
+  }
+
+  public void printError(String line) throws ConsoleOutput.Closed {
+    console.errors().line(line);
+  }
+
+  /// Whether the format is `simple`, in which some commands print extra lines.
   public boolean plain() {
     return format instanceof SimpleFormat;
   }
@@ -85,21 +115,9 @@ public final class Invocation implements AutoCloseable {
     return format instanceof FieldsFormat;
   }
 
-  /// A lease's id from an argument or flag, in hexadecimal.
-  public static long leaseId(String text, String what) throws CtlFailure {
-    return switch (GoText.integer(text, 16)) {
-      case GoText.Parsed.Value value -> value.number();
-      case GoText.Parsed.Wrong wrong ->
-          throw CtlFailure.badArguments(
-              "bad lease ID " + what + "(" + wrong.why() + "), expecting ID in Hex");
-    };
-  }
-
   /// All arguments as text, for messages.
   public List<String> argumentTexts() {
-    var texts = new ArrayList<String>();
-    line.arguments().forEach(argument -> texts.add(argument.toStringUtf8()));
-    return texts;
+    return arguments().stream().map(ByteString::toStringUtf8).toList();
   }
 
   @Override

@@ -4,13 +4,21 @@ import com.google.protobuf.ByteString;
 import io.kvorum.node.ctl.flags.FlagValues;
 import java.util.List;
 
-/// What the words of a command line mean.
+/// A parsed command line.
 ///
-/// `beforeDash` is how many arguments stand before `--`; all when there is none.
+/// `beforeDash` is the number of arguments before `--`, or of all arguments if there is no `--`.
 public record ParsedCommand(
     Subcommand command, FlagValues flags, List<ByteString> arguments, int beforeDash) {
 
   public ParsedCommand {
     arguments = List.copyOf(arguments);
+  }
+
+  public List<ByteString> argumentsBeforeDash() {
+    return arguments.subList(0, beforeDash);
+  }
+
+  public List<ByteString> argumentsAfterDash() {
+    return arguments.subList(beforeDash, arguments.size());
   }
 }

@@ -1,16 +1,20 @@
 package io.kvorum.node.ctl.console;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
 
-/// A program of the user's that this one runs, its output mixed into our own.
+/// Runs a user's command and forwards its output to the console.
 public final class ChildProcess {
 
   private static final int BUFFER_BYTES = 8 << 10;
 
   private ChildProcess() {}
 
-  /// There is no such program, or it may not be run.
+  /// The program does not exist or is not executable.
   public static final class CannotStart extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -19,9 +23,11 @@ public final class ChildProcess {
     }
   }
 
-  /// Waits for its end and returns its exit code. It ends with us.
-  public static int run(ProcessBuilder builder, Console console)
+  /// Runs the command with additional environment variables and returns its exit code.
+  public static int run(List<String> command, Map<String, String> environment, Console console)
       throws CannotStart, CtlFailure, IOException {
+    var builder = new ProcessBuilder(command).redirectInput(new File("/dev/null"));
+    builder.environment().putAll(environment);
     console.output().flush();
     Process process;
     try {
@@ -37,8 +43,7 @@ public final class ChildProcess {
       errors.join();
       return exitCode;
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw CtlFailure.of(ExitStatus.INTERRUPTED, "interrupted");
+      throw CtlFailure.interrupted();
     } finally {
       process.destroy();
     }
@@ -47,7 +52,7 @@ public final class ChildProcess {
   private static void copy(InputStream from, ConsoleOutput to) throws IOException {
     var buffer = new byte[BUFFER_BYTES];
     for (int n = from.read(buffer); n >= 0; n = from.read(buffer)) {
-      to.bytes(com.google.protobuf.ByteString.copyFrom(buffer, 0, n));
+      to.bytes(Arrays.copyOf(buffer, n));
       to.flush();
     }
   }
@@ -56,7 +61,7 @@ public final class ChildProcess {
     try {
       copy(from, to);
     } catch (IOException closed) {
-      // Nobody reads our errors any more; the command's own end tells what happened.
+      // Stderr is closed. The exit code still reports the result.
       return;
     }
   }

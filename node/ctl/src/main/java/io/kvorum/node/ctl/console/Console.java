@@ -3,7 +3,7 @@ package io.kvorum.node.ctl.console;
 import java.io.InputStream;
 import java.util.Map;
 
-/// Where a command line reads and writes: the process's streams and environment, or a test's.
+/// The standard streams and the environment of the process, or of a test.
 ///
 /// Values of the environment are raw text, one character per byte.
 public record Console(

@@ -6,12 +6,12 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 
-/// A stream of text and raw bytes. Buffered: whoever waits for the world flushes first.
+/// A buffered stream of text and raw bytes. Flush it before blocking.
 public final class ConsoleOutput {
 
   private static final int BUFFER_BYTES = 64 << 10;
 
-  /// The reader is gone.
+  /// The reading end of the stream was closed.
   public static final class Closed extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -59,7 +59,7 @@ public final class ConsoleOutput {
     }
   }
 
-  /// For serializers; what they write is buffered with the rest.
+  /// The buffered stream, for serializers.
   public OutputStream stream() {
     return stream;
   }

@@ -1,6 +1,6 @@
 package io.kvorum.node.ctl.console;
 
-/// A command that cannot go on: one line for the user and the exit code.
+/// Ends a command with a one-line message and an exit code. An empty message is not printed.
 public final class CtlFailure extends Exception {
 
   private static final long serialVersionUID = 1;
@@ -14,24 +14,30 @@ public final class CtlFailure extends Exception {
     this.text = text;
   }
 
-  /// A request that the store refused or did not answer.
+  /// A request failed or timed out.
   public static CtlFailure error(String text) {
     return new CtlFailure(ExitStatus.ERROR, text);
   }
 
-  /// Arguments that make no sense.
+  /// The arguments are invalid.
   public static CtlFailure badArguments(String text) {
     return new CtlFailure(ExitStatus.BAD_ARGUMENTS, text);
   }
 
-  /// Input (not arguments) that makes no sense.
+  /// Standard input is invalid.
   public static CtlFailure invalidInput(String text) {
     return new CtlFailure(ExitStatus.INVALID_INPUT, text);
   }
 
-  /// An output format or order that does not exist.
+  /// An output format or option value is not supported.
   public static CtlFailure badFeature(String text) {
     return new CtlFailure(ExitStatus.BAD_FEATURE, text);
+  }
+
+  /// Restores the thread's interrupt flag; for a `catch` of `InterruptedException`.
+  public static CtlFailure interrupted() {
+    Thread.currentThread().interrupt();
+    return new CtlFailure(ExitStatus.INTERRUPTED, "interrupted");
   }
 
   public static CtlFailure of(ExitStatus exitCode, String text) {

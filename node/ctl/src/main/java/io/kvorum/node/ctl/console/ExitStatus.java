@@ -1,7 +1,6 @@
 package io.kvorum.node.ctl.console;
 
-/// What the process answers its shell; the numbers are etcdctl's. Under a lock it is that of the
-/// user's own command.
+/// An exit code, numbered as in etcdctl. `lock` passes on the exit code of its child process.
 public record ExitStatus(int number) {
   public static final ExitStatus OK = new ExitStatus(0);
   public static final ExitStatus ERROR = new ExitStatus(1);
@@ -12,6 +11,6 @@ public record ExitStatus(int number) {
   public static final ExitStatus IO = new ExitStatus(6);
   static final ExitStatus BAD_ARGUMENTS = new ExitStatus(128);
 
-  /// The reader of our output is gone: what a shell reports for a program that SIGPIPE ended.
+  /// The code that a shell reports after SIGPIPE.
   public static final ExitStatus BROKEN_PIPE = new ExitStatus(128 + 13);
 }

@@ -3,12 +3,13 @@ package io.kvorum.node.ctl.console;
 import com.google.protobuf.ByteString;
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.math.RoundingMode;
 import java.time.Duration;
+import java.util.HexFormat;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// The text forms that etcdctl's users know: Go's quoted strings, durations and integers.
+/// Go's text formats as etcdctl uses them: quoted strings, integers, durations and sizes.
 public final class GoText {
 
   private static final Pattern DURATION_PART =
@@ -16,8 +17,7 @@ public final class GoText {
 
   private GoText() {}
 
-  /// A quoted string: printable text as it is, everything else escaped, bytes that are no UTF-8 as
-  /// `\xNN`.
+  /// Quotes like Go's `%q`. Bytes that are not valid UTF-8 become `\xNN`.
   public static String quote(ByteString bytes) {
     var quoted = new StringBuilder(bytes.size() + 2).append('"');
     int at = 0;
@@ -86,43 +86,32 @@ public final class GoText {
     return bytes.substring(at, at + length).isValidUtf8() ? length : 0;
   }
 
-  public static boolean isInteger(String text) {
-    return integer(text, 10) instanceof Parsed.Value;
+  /// Parses a signed 64-bit number. `onError` gets the message of Go's `strconv`.
+  public static long integer(String text, int radix, Function<String, CtlFailure> onError)
+      throws CtlFailure {
+    return parse(text, radix, true, onError);
   }
 
-  /// A whole number of 64 bits, or why a text is none.
-  public sealed interface Parsed {
-    record Value(long number) implements Parsed {}
-
-    record Wrong(String why) implements Parsed {}
+  /// Parses an unsigned 64-bit number. `onError` gets the message of Go's `strconv`.
+  public static long unsigned(String text, int radix, Function<String, CtlFailure> onError)
+      throws CtlFailure {
+    return parse(text, radix, false, onError);
   }
 
-  /// A signed number. The words of refusal are those that etcdctl's users know.
-  public static Parsed integer(String text, int radix) {
-    boolean signed = text.startsWith("-") || text.startsWith("+");
-    return parse("ParseInt", text, signed ? text.substring(1) : text, radix, signed);
-  }
-
-  /// A number without sign, up to 64 bits.
-  public static Parsed unsigned(String text, int radix) {
-    return parse("ParseUint", text, text, radix, false);
-  }
-
-  private static Parsed parse(
-      String function, String text, String digits, int radix, boolean signed) {
-    String named = "strconv." + function + ": parsing " + quote(text) + ": ";
-    if (!digits.matches(radix == 16 ? "[0-9a-fA-F]+" : "[0-9]+")) {
-      return new Parsed.Wrong(named + "invalid syntax");
+  private static long parse(
+      String text, int radix, boolean signed, Function<String, CtlFailure> onError)
+      throws CtlFailure {
+    String problem = "invalid syntax";
+    if (text.matches((signed ? "[+-]?" : "") + (radix == 16 ? "[0-9a-fA-F]+" : "[0-9]+"))) {
+      var value = new BigInteger(text, radix);
+      if (value.bitLength() <= (signed ? 63 : 64)) {
+        return value.longValue();
+      }
+      problem = "value out of range";
     }
-    var value = new BigInteger(digits, radix);
-    if (signed && text.startsWith("-")) {
-      value = value.negate();
-    }
-    int bits = function.equals("ParseUint") ? 64 : 63;
-    if (value.bitLength() > bits) {
-      return new Parsed.Wrong(named + "value out of range");
-    }
-    return new Parsed.Value(value.longValue());
+    throw onError.apply(
+        "strconv.%s: parsing %s: %s"
+            .formatted(signed ? "ParseInt" : "ParseUint", quote(text), problem));
   }
 
   public static boolean isDuration(String text) {
@@ -173,11 +162,7 @@ public final class GoText {
   }
 
   private static String decimal(long value, int digitsBehindPoint) {
-    var scaled =
-        BigDecimal.valueOf(value, digitsBehindPoint)
-            .setScale(digitsBehindPoint, RoundingMode.UNNECESSARY)
-            .stripTrailingZeros();
-    return scaled.signum() == 0 ? "0" : scaled.toPlainString();
+    return BigDecimal.valueOf(value, digitsBehindPoint).stripTrailingZeros().toPlainString();
   }
 
   /// Sizes in decimal units: `20 kB`, `1.1 MB`.
@@ -200,12 +185,6 @@ public final class GoText {
 
   /// Bytes as etcdctl's `--hex` shows them: `\x66\x6f\x6f`.
   public static String hex(ByteString bytes) {
-    var text = new StringBuilder(4 * bytes.size());
-    for (int i = 0; i < bytes.size(); i++) {
-      int value = bytes.byteAt(i) & 0xff;
-      text.append("\\x").append(Character.forDigit(value >> 4, 16));
-      text.append(Character.forDigit(value & 15, 16));
-    }
-    return text.toString();
+    return HexFormat.of().withPrefix("\\x").formatHex(bytes.toByteArray());
   }
 }

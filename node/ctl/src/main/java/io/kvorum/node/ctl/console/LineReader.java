@@ -6,7 +6,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/// Lines of an input as raw text, one character per byte. Reads no further than the line asked for.
+/// Reads lines as raw text, one character per byte, without reading ahead.
 public final class LineReader {
 
   private final InputStream input;
@@ -15,7 +15,7 @@ public final class LineReader {
     this.input = input;
   }
 
-  /// The next line without its end; null when the input ended before a line's end.
+  /// The next line without its newline, or null if the input ends before a newline.
   public @Nullable String next() throws IOException {
     var line = new ByteArrayOutputStream();
     for (int c = input.read(); c >= 0; c = input.read()) {

@@ -3,17 +3,16 @@ package io.kvorum.node.ctl.console;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
-/// Questions to the person at the terminal.
+/// Reads passwords, without echo on a terminal.
 public final class PasswordPrompt {
 
   private PasswordPrompt() {}
 
-  /// Asks for a password; what is typed at a terminal is not shown.
   public static String password(Console console) throws CtlFailure, ConsoleOutput.Closed {
     return secret(console, "Password: ");
   }
 
-  /// Asks with a text for what is not shown when it is typed.
+  /// Prints the question and reads one line.
   @SuppressWarnings("SystemConsoleNull") // it is null when the streams are no terminal
   public static String secret(Console console, String question)
       throws CtlFailure, ConsoleOutput.Closed {

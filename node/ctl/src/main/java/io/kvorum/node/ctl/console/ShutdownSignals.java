@@ -7,51 +7,50 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/// SIGINT and SIGTERM, for commands that have something to give back before the process ends. All
-/// others are ended by them at once.
+/// Handles SIGINT and SIGTERM for commands that must clean up. Other commands exit immediately.
 public final class ShutdownSignals {
 
-  /// Who hangs on the network meanwhile is ended all the same.
-  private static final Duration GIVING_BACK_MAX = Duration.ofSeconds(10);
+  /// The process exits after this time even if the cleanup is stuck.
+  private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(10);
 
-  /// For what must come to its own end, however long that takes; SIGKILL ends it all the same.
+  /// A timeout for cleanup that must finish, however long it takes.
   public static final Duration UNBOUNDED = Duration.ofDays(365);
 
   private static final CompletableFuture<ExitStatus> ended = new CompletableFuture<>();
   private static @Nullable Runnable listener;
-  private static Duration patience = GIVING_BACK_MAX;
+  private static Duration timeout = CLEANUP_TIMEOUT;
   private static boolean hooked;
 
   private ShutdownSignals() {}
 
-  /// From now on a signal runs this, and the process ends when the command has come to its end.
+  /// Runs the listener on a signal, and delays the exit until the command has finished.
   public static void listen(Runnable newListener) {
-    listen(newListener, GIVING_BACK_MAX);
+    listen(newListener, CLEANUP_TIMEOUT);
   }
 
-  /// As above, and the process waits so long for the end.
-  public static synchronized void listen(Runnable newListener, Duration newPatience) {
+  /// The same, with a custom timeout.
+  public static synchronized void listen(Runnable newListener, Duration newTimeout) {
     listener = newListener;
-    patience = newPatience;
+    timeout = newTimeout;
     if (!hooked) {
       hooked = true;
       Runtime.getRuntime().addShutdownHook(new Thread(ShutdownSignals::interrupted, "interrupts"));
     }
   }
 
-  /// Signals end the process at once again.
+  /// Restores the immediate exit on a signal.
   public static synchronized void ignore() {
     listener = null;
   }
 
   private static void interrupted() {
-    Runnable heard = listener();
-    if (heard == null) {
+    Runnable registered = listener();
+    if (registered == null) {
       return;
     }
-    heard.run();
+    registered.run();
     try {
-      ExitStatus code = ended.get(patience().toMillis(), TimeUnit.MILLISECONDS);
+      ExitStatus code = ended.get(timeout().toMillis(), TimeUnit.MILLISECONDS);
       Runtime.getRuntime().halt(code.number());
     } catch (InterruptedException | ExecutionException | TimeoutException tooLong) {
       return;
@@ -62,16 +61,16 @@ public final class ShutdownSignals {
     return listener;
   }
 
-  private static synchronized Duration patience() {
-    return patience;
+  private static synchronized Duration timeout() {
+    return timeout;
   }
 
-  /// For listeners: the process ends with this code, whatever its command is at.
+  /// Lets a listener exit with this code without waiting for the command.
   public static void endWith(ExitStatus code) {
     ended.complete(code);
   }
 
-  /// Ends the process. If a signal has begun to, it gets the code and this never returns.
+  /// Exits. If a signal has already started the shutdown, that shutdown uses this code.
   public static void exit(ExitStatus code) {
     ended.complete(code);
     System.exit(code.number());

@@ -22,25 +22,24 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 
-/// discovery: serves tokens over HTTP, by which members of new clusters find each other.
+/// `discovery`: the HTTP server of the discovery service.
 public final class DiscoveryCommand {
 
   private static final int MAX_BODY_BYTES = 16 << 10;
 
-  /// Requests at a time; those that only wait are most of them.
+  /// The limit of concurrent requests. Most of them are long polls.
   private static final int MAX_REQUESTS = 4_096;
 
   private static final int BACKLOG = 512;
   private static final Duration SHORTEST_LIFE = Duration.ofMinutes(1);
 
-  /// The JDK's server knows these bounds as properties of the process.
+  /// The JDK's HTTP server reads these limits from system properties.
   private static final Map<String, String> BOUNDS =
       Map.of(
           "jdk.httpserver.maxConnections", "8192",
@@ -49,27 +48,25 @@ public final class DiscoveryCommand {
           "sun.net.httpserver.nodelay", "true");
 
   public static final Subcommand DISCOVERY =
-      new Subcommand(
-          "discovery",
-          "",
-          "serve tokens by which new clusters find their members",
-          "Stands in for the public discovery service, and keeps the tokens in the store of"
-              + " --endpoints:\nGET /new?size=3 answers with a URL, for --discovery of each"
-              + " member.",
-          List.of(
-              FlagSpec.text("listen-addr", "127.0.0.1:8087", "address and port to serve at"),
-              FlagSpec.text(
-                  "base-url",
-                  "",
-                  "what stands before tokens (default: the host that a request names)"),
-              FlagSpec.text("cert-file", "", "serve https with this certificate (PEM)"),
-              FlagSpec.text("key-file", "", "and this key (PEM)"),
-              FlagSpec.number("max-size", 15, "largest size of a cluster"),
-              FlagSpec.number("new-per-minute", 30, "tokens that one address may make in a minute"),
+      Subcommand.of(
+              "discovery",
+              "run a discovery service for bootstrapping new clusters",
+              DiscoveryCommand::run,
+              FlagSpec.text("listen-addr", "127.0.0.1:8087", "host:port to listen on"),
+              FlagSpec.text("base-url", "", "base of token URLs (default: the request's Host)"),
+              FlagSpec.text("cert-file", "", "serve HTTPS with this certificate (PEM)"),
+              FlagSpec.text("key-file", "", "private key of --cert-file (PEM)"),
+              FlagSpec.number("max-size", 15, "maximum cluster size"),
+              FlagSpec.number(
+                  "new-per-minute", 30, "maximum new tokens per client address and minute"),
               FlagSpec.duration("token-ttl", "168h", "how long a token is kept"),
               FlagSpec.toggle(
-                  "behind-proxy", "addresses of clients are what X-Forwarded-For says last")),
-          DiscoveryCommand::run);
+                  "behind-proxy", "use the last X-Forwarded-For entry as the client address"))
+          .withDetails(
+              """
+              Replaces etcd's public discovery service. Tokens are stored in the cluster at
+              --endpoints. GET /new?size=3 returns a URL; pass it to each member as --discovery.
+              """);
 
   private final DiscoveryService service;
   private final String scheme;
@@ -94,7 +91,7 @@ public final class DiscoveryCommand {
     });
     Duration life = flags.duration("token-ttl");
     if (life.compareTo(SHORTEST_LIFE) < 0) {
-      throw CtlFailure.badArguments("--token-ttl is a minute or more");
+      throw CtlFailure.badArguments("--token-ttl must be at least 1m");
     }
     var limits =
         new DiscoveryService.Limits(
@@ -126,7 +123,7 @@ public final class DiscoveryCommand {
   private static HttpServer server(FlagValues flags, boolean secure) throws CtlFailure {
     ClientEndpoint where = ClientEndpoint.parse(flags.text("listen-addr"));
     if (where.isUnix()) {
-      throw CtlFailure.badArguments("--listen-addr=%s is no host:port".formatted(where.text()));
+      throw CtlFailure.badArguments("--listen-addr=%s must be host:port".formatted(where.text()));
     }
     var address = new InetSocketAddress(where.host(), where.port());
     try {
@@ -138,7 +135,7 @@ public final class DiscoveryCommand {
           new HttpsConfigurator(tls(flags.text("cert-file"), flags.text("key-file"))));
       return server;
     } catch (IOException e) {
-      throw CtlFailure.error("cannot listen at " + where.text() + ": " + e.getMessage());
+      throw CtlFailure.error("cannot listen on " + where.text() + ": " + e.getMessage());
     }
   }
 
@@ -158,7 +155,7 @@ public final class DiscoveryCommand {
       return context;
     } catch (IOException | GeneralSecurityException e) {
       throw CtlFailure.badArguments(
-          "--cert-file=%s and --key-file=%s are not usable: %s"
+          "cannot load --cert-file=%s and --key-file=%s: %s"
               .formatted(certificate, key, e.getMessage()));
     }
   }
@@ -192,7 +189,7 @@ public final class DiscoveryCommand {
       return DiscoveryResponse.message(400, "Bad Request");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return DiscoveryResponse.message(503, "the service ends");
+      return DiscoveryResponse.message(503, "the service is shutting down");
     }
   }
 

@@ -23,16 +23,16 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
-/// Tokens and who has registered below them, kept in a store as etcd's discovery by API v3 lays
-/// them out, so that a token serves both protocols. Everything below a token goes with its lease.
+/// Stores tokens and registrations in the key layout of etcd's v3 discovery, so one token serves
+/// both protocols. All keys of a token share its lease.
 final class DiscoveryRegistry {
 
   static final String PREFIX = "/_etcd/registry/";
 
-  /// Registrations below one token: a cluster, and many times as many that come too late.
+  /// The limit of registrations per token, including members that arrive too late.
   static final int MAX_MEMBERS = 100;
 
-  /// Nobody guesses so many.
+  /// Long enough to be unguessable.
   private static final int TOKEN_BYTES = 16;
 
   private static final SecureRandom RANDOM = new SecureRandom();
@@ -43,9 +43,9 @@ final class DiscoveryRegistry {
     this.client = client;
   }
 
-  /// What stands below a token at one revision.
+  /// A token's keys at one revision.
   ///
-  /// @param size how many found the cluster; empty: there is no such token
+  /// @param size the expected cluster size; empty if the token does not exist
   /// @param members the earliest first
   record Snapshot(long revision, Optional<KeyValue> size, List<KeyValue> members) {
     Snapshot {
@@ -53,7 +53,7 @@ final class DiscoveryRegistry {
     }
   }
 
-  /// What came of a registration.
+  /// The result of a registration.
   sealed interface Registration {
     record Done(long revision, Optional<KeyValue> previous) implements Registration {}
 
@@ -64,17 +64,16 @@ final class DiscoveryRegistry {
     record Full(long revision) implements Registration {}
   }
 
-  /// What came of a removal.
+  /// The result of a removal.
   record Removal(long revision, Optional<KeyValue> previous) {}
 
-  /// Makes a token that lives for a while.
+  /// Creates a token that expires after `life`.
   String create(int size, Duration life) throws CtlFailure, IOException {
     var bytes = new byte[TOKEN_BYTES];
     RANDOM.nextBytes(bytes);
     String token = HexFormat.of().formatHex(bytes);
     var grant = LeaseGrantRequest.newBuilder().setTTL(life.toSeconds()).build();
-    long lease =
-        client.write(channel -> LeaseGrpc.newBlockingStub(channel).leaseGrant(grant)).getID();
+    long lease = client.write(LeaseGrpc.getLeaseGrantMethod(), grant).getID();
     ByteString key = sizeKey(token);
     TxnResponse response =
         commit(
@@ -83,7 +82,7 @@ final class DiscoveryRegistry {
                 .addSuccess(put(key, "" + size, lease))
                 .build());
     if (!response.getSucceeded()) {
-      throw CtlFailure.error("a random token came up twice");
+      throw CtlFailure.error("the generated token already exists");
     }
     return token;
   }
@@ -98,7 +97,7 @@ final class DiscoveryRegistry {
                         .range()
                         .setLimit(MAX_MEMBERS + 1)))
             .build();
-    TxnResponse response = client.read(channel -> KVGrpc.newBlockingStub(channel).txn(request));
+    TxnResponse response = client.read(KVGrpc.getTxnMethod(), request);
     return new Snapshot(
         response.getHeader().getRevision(),
         response.getResponses(0).getResponseRange().getKvsList().stream().findFirst(),
@@ -109,7 +108,7 @@ final class DiscoveryRegistry {
 
   /// Registers a member.
   ///
-  /// @param onlyNew leaves one with the same id as it is
+  /// @param onlyNew whether to keep an existing registration with the same ID
   Registration register(String token, String id, String value, boolean onlyNew)
       throws CtlFailure, IOException {
     Snapshot before = read(token);
@@ -145,13 +144,13 @@ final class DiscoveryRegistry {
   Removal remove(String token, String id) throws CtlFailure, IOException {
     var request =
         DeleteRangeRequest.newBuilder().setKey(memberKey(token, id)).setPrevKv(true).build();
-    var response = client.write(channel -> KVGrpc.newBlockingStub(channel).deleteRange(request));
+    var response = client.write(KVGrpc.getDeleteRangeMethod(), request);
     return new Removal(
         response.getHeader().getRevision(), response.getPrevKvsList().stream().findFirst());
   }
 
   private TxnResponse commit(TxnRequest request) throws CtlFailure, IOException {
-    return client.write(channel -> KVGrpc.newBlockingStub(channel).txn(request));
+    return client.write(KVGrpc.getTxnMethod(), request);
   }
 
   private static Compare absent(ByteString key) {

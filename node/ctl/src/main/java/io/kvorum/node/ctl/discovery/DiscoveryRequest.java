@@ -10,8 +10,8 @@ import java.util.stream.Stream;
 
 /// A request to the discovery service.
 ///
-/// @param base the service's own URL, as whoever asks knows it
-/// @param client the address of whoever asks
+/// @param base the service's URL as the client sees it
+/// @param client the client's address
 record DiscoveryRequest(
     String method, List<String> path, Map<String, String> parameters, String base, String client) {
 
@@ -22,7 +22,7 @@ record DiscoveryRequest(
 
   /// Reads one from its URI and form.
   ///
-  /// @throws IllegalArgumentException when an escape makes no sense
+  /// @throws IllegalArgumentException if a percent escape is malformed
   static DiscoveryRequest of(String method, URI uri, String form, String base, String client) {
     var parameters = new HashMap<String, String>();
     read(parameters, uri.getRawQuery() == null ? "" : uri.getRawQuery());

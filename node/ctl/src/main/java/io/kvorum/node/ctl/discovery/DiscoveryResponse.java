@@ -7,9 +7,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 
-/// What the discovery service answers: text, or the JSON that clients of API v2 expect.
+/// A response of the discovery service: plain text, or JSON in the format of API v2.
 ///
-/// @param index of the store, for the header `X-Etcd-Index`; 0: none
+/// @param index the value of the header `X-Etcd-Index`, or 0 for none
 record DiscoveryResponse(int status, String type, String text, long index) {
 
   private static final String JSON = "application/json";
@@ -26,8 +26,7 @@ record DiscoveryResponse(int status, String type, String text, long index) {
     return new DiscoveryResponse(status, "text/plain; charset=utf-8", text, 0);
   }
 
-  /// A failure without a code of API v2, which clients take as a reason to ask again if it is the
-  /// server's.
+  /// An error without an API v2 code. Clients retry on a 5xx status.
   static DiscoveryResponse message(int status, String message) {
     var json = new JsonObject();
     json.addProperty("message", message);
@@ -60,7 +59,7 @@ record DiscoveryResponse(int status, String type, String text, long index) {
     return new DiscoveryResponse(status, JSON, json + "\n", index);
   }
 
-  /// What happened to a key, or what it is.
+  /// An API v2 event or read result.
   static DiscoveryResponse event(
       int status, String action, JsonObject node, Optional<JsonObject> previous, long index) {
     var json = new JsonObject();
@@ -70,7 +69,7 @@ record DiscoveryResponse(int status, String type, String text, long index) {
     return new DiscoveryResponse(status, JSON, json + "\n", index);
   }
 
-  /// Nothing happened while a client waited; it asks again.
+  /// The empty response to a long poll that timed out.
   static DiscoveryResponse nothing(long index) {
     return new DiscoveryResponse(200, JSON, "", index);
   }
@@ -100,7 +99,7 @@ record DiscoveryResponse(int status, String type, String text, long index) {
     return indexed(node, size.getCreateRevision(), size.getCreateRevision());
   }
 
-  /// A key that is gone.
+  /// A deleted key.
   static JsonObject gone(String key, KeyValue before, long index) {
     var node = new JsonObject();
     node.addProperty("key", key);

@@ -11,11 +11,12 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.regex.Pattern;
 
-/// What the public discovery service did, over a store: `GET /new?size=3` makes a token, and below
-/// it stand the keys by which members with `--discovery` find each other.
+/// etcd's v2 discovery protocol. `GET /new?size=3` creates a token, and members started with
+/// `--discovery` register under it and wait for each other.
 final class DiscoveryService {
 
-  /// Whoever waits is answered after so long, and asks again: nobody hears a client that has gone.
+  /// A long poll ends after this time and the client repeats it, because the server cannot detect a
+  /// client that has disconnected.
   private static final Duration LONGEST_WAIT = Duration.ofSeconds(50);
 
   private static final int MAX_WAITING = 2_000;
@@ -27,9 +28,9 @@ final class DiscoveryService {
       """
       Discovery for new clusters of Kvorum or etcd.
 
-      GET /new?size=3    makes a token for a cluster of three and answers with its URL;
+      GET /new?size=3    creates a token for a cluster of three and returns its URL;
                          start each member with --discovery and that URL
-      GET /TOKEN         shows who has registered
+      GET /TOKEN         lists the registered members
       """;
 
   private final Client client;
@@ -38,7 +39,7 @@ final class DiscoveryService {
   private final TokenRateLimit creations;
   private final Semaphore waiting = new Semaphore(MAX_WAITING);
 
-  /// @param tokenLife how long a token and what stands below it are kept
+  /// @param tokenLife how long a token and its registrations are kept
   record Limits(int maxSize, int newPerMinute, Duration tokenLife) {}
 
   DiscoveryService(Client client, DiscoveryWaiters changes, Limits limits) {
@@ -48,7 +49,7 @@ final class DiscoveryService {
     this.creations = new TokenRateLimit(limits.newPerMinute());
   }
 
-  /// Answers a request; a store that fails is the server's fault.
+  /// Handles a request. A failure of the backing cluster gives status 503.
   DiscoveryResponse answer(DiscoveryRequest request) throws InterruptedException {
     try {
       return switch (request.path().size()) {
@@ -57,9 +58,10 @@ final class DiscoveryService {
         default -> below(request);
       };
     } catch (CtlFailure e) {
-      return DiscoveryResponse.message(503, "the store does not answer: " + e.text());
+      return DiscoveryResponse.message(503, "the backing cluster is unavailable: " + e.text());
     } catch (IOException e) {
-      return DiscoveryResponse.message(503, "the store does not answer: " + e.getMessage());
+      return DiscoveryResponse.message(
+          503, "the backing cluster is unavailable: " + e.getMessage());
     }
   }
 
@@ -98,7 +100,8 @@ final class DiscoveryService {
     }
     if (!creations.allows(request.client(), System.nanoTime())) {
       return DiscoveryResponse.text(
-          429, "no more than %d tokens a minute\n".formatted(limits.newPerMinute()));
+          429,
+          "rate limit exceeded: at most %d tokens per minute\n".formatted(limits.newPerMinute()));
     }
     String token = registry().create(size, limits.tokenLife());
     return DiscoveryResponse.text(200, request.base() + "/" + token);
@@ -205,13 +208,13 @@ final class DiscoveryService {
     return request.parameter("wait").equals("true");
   }
 
-  /// The first registration at or behind an index, now or when it comes.
+  /// Waits for the first registration at or after `waitIndex`.
   ///
-  /// @param id of the only one that counts; empty: all do
+  /// @param id the only member to wait for, or empty for any
   private DiscoveryResponse awaited(String token, String id, DiscoveryRequest request)
       throws CtlFailure, IOException, InterruptedException {
     if (!waiting.tryAcquire()) {
-      return DiscoveryResponse.message(503, "too many are waiting: try again");
+      return DiscoveryResponse.message(503, "too many waiting requests: try again");
     }
     try (DiscoveryWaiters.Waiter waiter = changes.waiter(token)) {
       long deadline = System.nanoTime() + LONGEST_WAIT.toNanos();

@@ -18,8 +18,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Wakes those who wait for something below a token. One watch over all tokens serves them all, so
-/// a waiting member costs the store nothing.
+/// Wakes long polls when their token changes. One watch on all tokens serves all of them.
 final class DiscoveryWaiters {
 
   private static final KeySpan ALL =
@@ -29,7 +28,7 @@ final class DiscoveryWaiters {
 
   private final Map<String, Set<Waiter>> waiters = new HashMap<>();
 
-  /// One who waits: it is registered first, then looks, then waits; so nothing is missed between.
+  /// One long poll. Register it before reading, so that no change is missed before the wait.
   final class Waiter implements AutoCloseable {
 
     private final String token;
@@ -39,7 +38,7 @@ final class DiscoveryWaiters {
       this.token = token;
     }
 
-    /// Waits for a change since the last call; false when the time is over before.
+    /// Waits for a change since the last call. Returns false on timeout.
     boolean await(long nanos) throws InterruptedException {
       if (!changes.tryAcquire(Math.max(0, nanos), TimeUnit.NANOSECONDS)) {
         return false;
@@ -71,12 +70,12 @@ final class DiscoveryWaiters {
     waiters.getOrDefault(token, Set.of()).forEach(waiter -> waiter.changes.release());
   }
 
-  /// Whatever a watch that ended has missed, those who wait look for themselves.
+  /// After the watch restarts, every waiter reads again, because changes may have been missed.
   private synchronized void wakeAll() {
     waiters.keySet().forEach(this::wake);
   }
 
-  /// Follows the store without end.
+  /// Watches the tokens until the process exits.
   void follow(Client client, ConsoleOutput errors) throws ConsoleOutput.Closed {
     while (true) {
       try {
@@ -88,22 +87,22 @@ final class DiscoveryWaiters {
       } catch (ConsoleOutput.Closed e) {
         throw e;
       } catch (CtlFailure | IOException e) {
-        errors.line("watching the tokens: " + e.getMessage());
+        errors.line("cannot watch the tokens: " + e.getMessage());
         errors.flush();
         LockSupport.parkNanos(PAUSE.toNanos());
       }
     }
   }
 
-  /// Hands on what a feed brings until it ends.
+  /// Wakes waiters for each change until the feed ends.
   private void pass(ChangeFeed feed) throws CtlFailure, IOException {
     while (true) {
       switch (feed.next(QUIET)) {
-        case ChangeFeed.News.Changes changes -> changes.events().forEach(this::announce);
-        case ChangeFeed.News.Compacted _ -> {
+        case ChangeFeed.Update.Changes changes -> changes.events().forEach(this::announce);
+        case ChangeFeed.Update.Compacted _ -> {
           return;
         }
-        case ChangeFeed.News.Progress _, ChangeFeed.News.Quiet _ -> {}
+        case ChangeFeed.Update.Progress _, ChangeFeed.Update.Idle _ -> {}
       }
     }
   }

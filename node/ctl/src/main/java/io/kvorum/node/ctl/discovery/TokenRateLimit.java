@@ -4,10 +4,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/// How often each of many may do something: so many times in a minute, all at once if it likes.
+/// A token bucket per client address: a number of requests per minute, with bursts up to that
+/// number.
 final class TokenRateLimit {
 
-  /// Those who did nothing for the longest time are forgotten first.
+  /// The least recently seen clients are evicted first.
   private static final int MAX_KNOWN = 10_000;
 
   private static final double NANOS_PER_MINUTE = TimeUnit.MINUTES.toNanos(1);
@@ -23,14 +24,14 @@ final class TokenRateLimit {
         }
       };
 
-  /// What one had left, and when.
+  /// A client's remaining allowance at a point in time.
   private record Allowance(double left, long nanos) {}
 
   TokenRateLimit(int perMinute) {
     this.perMinute = perMinute;
   }
 
-  /// Whether somebody may do it now; then it counts.
+  /// Takes one request from the client's allowance, if there is one left.
   synchronized boolean allows(String who, long nowNanos) {
     Allowance before = known.getOrDefault(who, new Allowance(perMinute, nowNanos));
     double left =

@@ -1,12 +1,14 @@
 package io.kvorum.node.ctl.flags;
 
-/// One option of a command: its long name, an optional letter, what it takes and what it means.
+import java.util.Locale;
+
+/// The definition of a flag: name, optional shorthand letter, type, default and help text.
 public record FlagSpec(String name, char letter, Kind kind, String fallback, String help) {
 
   /// Stands for "no letter".
   public static final char NO_LETTER = 0;
 
-  /// What a flag takes. A switch needs no value; every other kind takes the next word.
+  /// The type of a flag. Every type except `SWITCH` takes a value.
   public enum Kind {
     SWITCH(""),
     NUMBER("n"),
@@ -23,6 +25,15 @@ public record FlagSpec(String name, char letter, Kind kind, String fallback, Str
 
   public static FlagSpec toggle(String name, String help) {
     return new FlagSpec(name, NO_LETTER, Kind.SWITCH, "false", help);
+  }
+
+  /// A switch that is on unless it is set to false.
+  public static FlagSpec toggleOn(String name, String help) {
+    return new FlagSpec(name, NO_LETTER, Kind.SWITCH, "true", help);
+  }
+
+  public static FlagSpec list(String name, String fallback, String help) {
+    return new FlagSpec(name, NO_LETTER, Kind.LIST, fallback, help);
   }
 
   public static FlagSpec number(String name, String help) {
@@ -45,7 +56,12 @@ public record FlagSpec(String name, char letter, Kind kind, String fallback, Str
     return new FlagSpec(name, letter, kind, fallback, help);
   }
 
-  /// As it stands in a help text: `-w, --write-out text`.
+  /// The environment variable that can set this flag.
+  public String variable() {
+    return "ETCDCTL_" + name.replace('-', '_').toUpperCase(Locale.ROOT);
+  }
+
+  /// The flag as the help shows it: `-w, --write-out text`.
   public String synopsis() {
     String shortForm = letter == NO_LETTER ? "    " : "-" + letter + ", ";
     return shortForm + "--" + name + (kind.placeholder.isEmpty() ? "" : " " + kind.placeholder);

@@ -10,11 +10,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 
-/// The flags that were set, over their defaults. A value is checked when it is set.
+/// The values of a command's flags. A value is validated when it is set.
 ///
-/// Values are kept as raw text: one character (0 to 255) per byte, as the shell gave them.
+/// Values are raw text: one character (0 to 255) per byte of the argument.
 public final class FlagValues {
+
+  private static final Set<String> TRUE = Set.of("1", "t", "T", "true", "TRUE", "True");
+  private static final Set<String> FALSE = Set.of("0", "f", "F", "false", "FALSE", "False");
 
   private final Map<String, FlagSpec> known = new HashMap<>();
   private final Map<String, String> set = new HashMap<>();
@@ -23,7 +27,7 @@ public final class FlagValues {
     flags.forEach(flag -> known.put(flag.name(), flag));
   }
 
-  /// Sets a known flag; a list grows with each setting.
+  /// Sets a flag. A repeated list flag appends.
   public void set(FlagSpec flag, String raw, String shownAs) throws CtlFailure {
     check(flag, raw, shownAs);
     if (flag.kind() == FlagSpec.Kind.LIST && set.containsKey(flag.name())) {
@@ -34,30 +38,25 @@ public final class FlagValues {
   }
 
   private static void check(FlagSpec flag, String raw, String shownAs) throws CtlFailure {
-    String expected =
-        switch (flag.kind()) {
-          case SWITCH -> parseSwitch(raw) == null ? "true or false" : "";
-          case NUMBER -> GoText.isInteger(raw) ? "" : "a whole number";
-          case DURATION -> GoText.isDuration(raw) ? "" : "a duration such as 5s, 300ms or 1m30s";
-          case TEXT, LIST -> "";
-        };
-    if (!expected.isEmpty()) {
-      throw CtlFailure.error(
-          "invalid argument %s for %s: expected %s"
-              .formatted(GoText.quote(bytes(raw)), shownAs, expected));
+    Function<String, CtlFailure> expected =
+        what ->
+            CtlFailure.error(
+                "invalid argument %s for %s: expected %s"
+                    .formatted(GoText.quote(bytes(raw)), shownAs, what));
+    switch (flag.kind()) {
+      case SWITCH -> {
+        if (!TRUE.contains(raw) && !FALSE.contains(raw)) {
+          throw expected.apply("true or false");
+        }
+      }
+      case NUMBER -> GoText.integer(raw, 10, _ -> expected.apply("a whole number"));
+      case DURATION -> {
+        if (!GoText.isDuration(raw)) {
+          throw expected.apply("a duration such as 5s, 300ms or 1m30s");
+        }
+      }
+      case TEXT, LIST -> {}
     }
-  }
-
-  private static @org.jspecify.annotations.Nullable Boolean parseSwitch(String raw) {
-    return switch (raw) {
-      case "1", "t", "T", "true", "TRUE", "True" -> true;
-      case "0", "f", "F", "false", "FALSE", "False" -> false;
-      default -> null;
-    };
-  }
-
-  Set<String> named() {
-    return set.keySet();
   }
 
   public boolean isSet(String name) {
@@ -74,18 +73,18 @@ public final class FlagValues {
   }
 
   public boolean on(String name) {
-    return Boolean.TRUE.equals(parseSwitch(raw(name)));
+    return TRUE.contains(raw(name));
   }
 
   public long number(String name) {
     return Long.parseLong(raw(name));
   }
 
-  /// A number from 1 on that fits an int.
+  /// A positive number that fits an int.
   public int positive(String name) throws CtlFailure {
     long number = number(name);
     if (number < 1 || number > Integer.MAX_VALUE) {
-      throw CtlFailure.badArguments("--" + name + " is a number from 1 on, not " + number);
+      throw CtlFailure.badArguments("--" + name + " must be a positive number, not " + number);
     }
     return (int) number;
   }

@@ -3,11 +3,11 @@ package io.kvorum.node.ctl.flags;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/// A string in double quotes with Go's escapes, or in back quotes without any; `end` is the place
-/// behind it. Text is raw, one character per byte.
+/// A Go string literal in double quotes or back quotes. `end` is the index after it. Text is raw,
+/// one character per byte.
 public record QuotedString(String text, int end) {
 
-  /// Reads what stands at `start`; null when that is no well-formed quoted string.
+  /// Reads the literal at `start`. Returns null if it is malformed.
   public static @Nullable QuotedString read(String line, int start) {
     if (start >= line.length()) {
       return null;
@@ -40,7 +40,7 @@ public record QuotedString(String text, int end) {
     return null;
   }
 
-  /// Appends what the escape behind the backslash means; the place behind it, or -1.
+  /// Decodes the escape after a backslash. Returns the index after it, or -1.
   private static int escape(String line, int at, StringBuilder text) {
     if (at >= line.length()) {
       return -1;

@@ -4,8 +4,8 @@ import io.kvorum.node.ctl.console.CtlFailure;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The words of a line, as a shell would split it: blanks separate, quotes hold together, and a
-/// word in double quotes may hold escapes. Text is raw, one character per byte.
+/// Splits a line into words as a shell does: spaces separate, quotes group, and double quotes allow
+/// escapes. Text is raw, one character per byte.
 public final class ShellWords {
 
   private ShellWords() {}
@@ -29,7 +29,7 @@ public final class ShellWords {
         QuotedString quoted = QuotedString.read(line, at);
         if (quoted == null) {
           throw CtlFailure.invalidInput(
-              "no well-formed \"...\" in: " + FlagValues.bytes(line).toStringUtf8());
+              "malformed quoted string in: " + FlagValues.bytes(line).toStringUtf8());
         }
         words.add(quoted.text());
         at = quoted.end();

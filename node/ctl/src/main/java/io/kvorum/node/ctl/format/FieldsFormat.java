@@ -8,15 +8,22 @@ import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.etcd.AlarmMember;
+import io.kvorum.node.proto.etcd.AlarmResponse;
 import io.kvorum.node.proto.etcd.AuthRoleGetResponse;
 import io.kvorum.node.proto.etcd.AuthRoleListResponse;
 import io.kvorum.node.proto.etcd.AuthStatusResponse;
 import io.kvorum.node.proto.etcd.AuthUserGetResponse;
 import io.kvorum.node.proto.etcd.AuthUserListResponse;
 import io.kvorum.node.proto.etcd.DeleteRangeResponse;
+import io.kvorum.node.proto.etcd.DowngradeResponse;
+import io.kvorum.node.proto.etcd.LeaseGrantResponse;
+import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
+import io.kvorum.node.proto.etcd.LeaseLeasesResponse;
 import io.kvorum.node.proto.etcd.LeaseStatus;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.node.proto.etcd.Member;
+import io.kvorum.node.proto.etcd.MemberListResponse;
+import io.kvorum.node.proto.etcd.MoveLeaderResponse;
 import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
@@ -28,43 +35,14 @@ import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.util.List;
 
-/// One `"Name" : value` per line.
+/// The `fields` format: one `"Name" : value` per line.
 public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputFormat {
 
   @Override
-  public void print(Printout answer) throws CtlFailure, ConsoleOutput.Closed {
-    switch (answer) {
-      case Printout.Put put -> put(put.response());
-      case Printout.Get get -> get(get.response());
-      case Printout.Delete delete -> delete(delete.response());
-      case Printout.Txn txn -> txn(txn.response());
-      case Printout.Watch watch -> watch(watch.response());
-      case Printout.LeaseGrant grant -> {
-        header(grant.response().getHeader());
-        lease(grant.response().getID(), grant.response().getTTL());
-      }
-      case Printout.LeaseRevoke revoke -> header(revoke.response().getHeader());
-      case Printout.LeaseTimeToLive lease -> timeToLive(lease.response());
-      case Printout.LeaseKeepAlive alive -> {
-        header(alive.response().getHeader());
-        lease(alive.response().getID(), alive.response().getTTL());
-      }
-      case Printout.LeaseList leases -> {
-        header(leases.response().getHeader());
-        for (LeaseStatus lease : leases.response().getLeasesList()) {
-          field("ID", lease.getID());
-        }
-      }
-      case Printout.MemberAdd add -> header(add.response().getHeader());
-      case Printout.MemberRemove remove -> header(remove.response().getHeader());
-      case Printout.MemberUpdate update -> header(update.response().getHeader());
-      case Printout.MemberPromote promote -> header(promote.response().getHeader());
-      case Printout.MemberList members -> {
-        header(members.response().getHeader());
-        for (Member member : members.response().getMembersList()) {
-          member(member);
-        }
-      }
+  public void print(Printout result) throws CtlFailure, ConsoleOutput.Closed {
+    switch (result) {
+      case Printout.Text(MoveLeaderResponse _, _) -> throw OutputFormat.unsupported("fields");
+      case Printout.Response single -> response(single.response());
       case Printout.EndpointHealth healths -> {
         for (Printout.Health health : healths.healths()) {
           health(health);
@@ -83,11 +61,6 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
           output.line("");
         }
       }
-      case Printout.MoveLeader _ -> throw OutputFormat.unsupported("fields");
-      case Printout.Downgrade downgrade -> {
-        header(downgrade.response().getHeader());
-        quoted("Version", downgrade.response().getVersion());
-      }
       case Printout.DatabaseStatus status -> {
         field("Hash", status.hash());
         field("Revision", status.revision());
@@ -99,15 +72,41 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
         field("Hash revision", hash.revision());
         field("Compact revision", hash.compactRevision());
       }
-      case Printout.Accounts accounts -> accounts(accounts.response());
-      case Printout.Alarms alarms -> {
-        header(alarms.response().getHeader());
-        for (AlarmMember alarm : alarms.response().getAlarmsList()) {
+    }
+  }
+
+  /// Prints the header, and then the fields of those responses for which etcdctl prints more.
+  private void response(Message response) throws ConsoleOutput.Closed {
+    FieldDescriptor header = response.getDescriptorForType().findFieldByName("header");
+    header((ResponseHeader) response.getField(header));
+    switch (response) {
+      case PutResponse put when put.hasPrevKv() -> keyValue("Prev", put.getPrevKv());
+      case RangeResponse range -> get(range);
+      case DeleteRangeResponse delete -> delete(delete);
+      case TxnResponse txn -> txn(txn);
+      case WatchResponse watch -> watch(watch);
+      case LeaseGrantResponse grant -> lease(grant.getID(), grant.getTTL());
+      case LeaseKeepAliveResponse alive -> lease(alive.getID(), alive.getTTL());
+      case LeaseTimeToLiveResponse lease -> timeToLive(lease);
+      case LeaseLeasesResponse leases -> {
+        for (LeaseStatus lease : leases.getLeasesList()) {
+          field("ID", lease.getID());
+        }
+      }
+      case MemberListResponse members -> {
+        for (Member member : members.getMembersList()) {
+          member(member);
+        }
+      }
+      case AlarmResponse alarms -> {
+        for (AlarmMember alarm : alarms.getAlarmsList()) {
           field("MemberID", Long.toUnsignedString(alarm.getMemberID()));
           field("AlarmType", alarm.getAlarm().name());
           output.line("");
         }
       }
+      case DowngradeResponse downgrade -> quoted("Version", downgrade.getVersion());
+      case Message _ -> auth(response);
     }
   }
 
@@ -143,15 +142,7 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
     field(prefix + "Lease", kv.getLease());
   }
 
-  private void put(PutResponse response) throws ConsoleOutput.Closed {
-    header(response.getHeader());
-    if (response.hasPrevKv()) {
-      keyValue("Prev", response.getPrevKv());
-    }
-  }
-
   private void get(RangeResponse response) throws ConsoleOutput.Closed {
-    header(response.getHeader());
     for (KeyValue kv : response.getKvsList()) {
       keyValue("", kv);
     }
@@ -160,7 +151,6 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
   }
 
   private void delete(DeleteRangeResponse response) throws ConsoleOutput.Closed {
-    header(response.getHeader());
     field("Deleted", response.getDeleted());
     for (KeyValue kv : response.getPrevKvsList()) {
       keyValue("Prev", kv);
@@ -168,21 +158,19 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
   }
 
   private void txn(TxnResponse response) throws ConsoleOutput.Closed {
-    header(response.getHeader());
     field("Succeeded", response.getSucceeded());
     for (ResponseOp op : response.getResponsesList()) {
       switch (op.getResponseCase()) {
-        case RESPONSE_PUT -> put(op.getResponsePut());
-        case RESPONSE_RANGE -> get(op.getResponseRange());
-        case RESPONSE_DELETE_RANGE -> delete(op.getResponseDeleteRange());
-        case RESPONSE_TXN -> txn(op.getResponseTxn());
+        case RESPONSE_PUT -> response(op.getResponsePut());
+        case RESPONSE_RANGE -> response(op.getResponseRange());
+        case RESPONSE_DELETE_RANGE -> response(op.getResponseDeleteRange());
+        case RESPONSE_TXN -> response(op.getResponseTxn());
         case RESPONSE_NOT_SET -> field("Response", "none");
       }
     }
   }
 
   private void watch(WatchResponse response) throws ConsoleOutput.Closed {
-    header(response.getHeader());
     for (Event event : response.getEventsList()) {
       field("Type", event.getType().name());
       if (event.hasPrevKv()) {
@@ -198,7 +186,7 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
   }
 
   private void timeToLive(LeaseTimeToLiveResponse lease) throws ConsoleOutput.Closed {
-    header(lease.getHeader());
+
     lease(lease.getID(), lease.getTTL());
     field("GrantedTTL", lease.getGrantedTTL());
     for (ByteString key : lease.getKeysList()) {
@@ -227,10 +215,7 @@ public record FieldsFormat(boolean hex, ConsoleOutput output) implements OutputF
     output.line("");
   }
 
-  /// What is known of users and roles; of a change, only the header.
-  private void accounts(Message response) throws ConsoleOutput.Closed {
-    FieldDescriptor header = response.getDescriptorForType().findFieldByName("header");
-    header((ResponseHeader) response.getField(header));
+  private void auth(Message response) throws ConsoleOutput.Closed {
     switch (response) {
       case AuthStatusResponse status -> {
         field("Enabled", status.getEnabled());

@@ -4,52 +4,23 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.proto.etcd.LeaseGrantResponse;
+import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
+import io.kvorum.node.proto.etcd.LeaseLeasesResponse;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.etcd.MemberListResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.WatchResponse;
 
-/// One line of JSON per answer, with the field names and order of Go's etcd client: most answers
-/// are the response itself, some the client's own structures.
+/// The `json` format: one line per result, with the field names and order of etcd's Go client.
 record JsonFormat(boolean hex, ConsoleOutput output) implements OutputFormat {
 
   @Override
-  public void print(Printout answer) throws ConsoleOutput.Closed {
+  public void print(Printout result) throws ConsoleOutput.Closed {
     var json = new GoJsonWriter(output);
-    switch (answer) {
-      case Printout.Put put -> json.message(put.response());
-      case Printout.Get get -> json.message(get.response());
-      case Printout.Delete delete -> json.message(delete.response());
-      case Printout.Txn txn -> json.message(txn.response());
-      case Printout.Watch watch -> watch(json, watch.response());
-      case Printout.LeaseGrant grant -> {
-        open(json, grant.response().getHeader());
-        json.name("ID").number(grant.response().getID());
-        json.name("TTL").number(grant.response().getTTL());
-        json.name("Error").text(grant.response().getError());
-        json.end();
-      }
-      case Printout.LeaseRevoke revoke -> json.message(revoke.response());
+    switch (result) {
       case Printout.LeaseTimeToLive lease -> timeToLive(json, lease.response());
-      case Printout.LeaseKeepAlive alive -> {
-        open(json, alive.response().getHeader());
-        json.name("ID").number(alive.response().getID());
-        json.name("TTL").number(alive.response().getTTL());
-        json.end();
-      }
-      case Printout.LeaseList leases -> {
-        open(json, leases.response().getHeader());
-        json.name("leases").beginList();
-        for (var lease : leases.response().getLeasesList()) {
-          json.item().begin().name("id").number(lease.getID()).end();
-        }
-        json.endList().end();
-      }
-      case Printout.MemberAdd add -> json.message(add.response());
-      case Printout.MemberRemove remove -> json.message(remove.response());
-      case Printout.MemberUpdate update -> json.message(update.response());
-      case Printout.MemberPromote promote -> json.message(promote.response());
       case Printout.MemberList members -> members(json, members.response());
       case Printout.EndpointHealth healths -> {
         json.beginList();
@@ -72,9 +43,7 @@ record JsonFormat(boolean hex, ConsoleOutput output) implements OutputFormat {
         }
         json.endList();
       }
-      case Printout.MoveLeader move -> json.message(move.response());
-      case Printout.Alarms alarms -> json.message(alarms.response());
-      case Printout.Downgrade downgrade -> json.message(downgrade.response());
+
       case Printout.DatabaseStatus status -> {
         json.begin().name("hash").number(status.hash());
         json.name("revision").number(status.revision());
@@ -86,9 +55,33 @@ record JsonFormat(boolean hex, ConsoleOutput output) implements OutputFormat {
         json.name("hashRevision").number(hash.revision());
         json.name("compactRevision").number(hash.compactRevision()).end();
       }
-      case Printout.Accounts accounts -> json.message(accounts.response());
+      case Printout.Response single -> response(json, single.response());
     }
     output.line("");
+  }
+
+  private static void response(GoJsonWriter json, Message response) throws ConsoleOutput.Closed {
+    switch (response) {
+      case WatchResponse watch -> watch(json, watch);
+      case LeaseGrantResponse grant -> {
+        open(json, grant.getHeader());
+        json.name("ID").number(grant.getID()).name("TTL").number(grant.getTTL());
+        json.name("Error").text(grant.getError()).end();
+      }
+      case LeaseKeepAliveResponse alive -> {
+        open(json, alive.getHeader());
+        json.name("ID").number(alive.getID()).name("TTL").number(alive.getTTL()).end();
+      }
+      case LeaseLeasesResponse leases -> {
+        open(json, leases.getHeader());
+        json.name("leases").beginList();
+        for (var lease : leases.getLeasesList()) {
+          json.item().begin().name("id").number(lease.getID()).end();
+        }
+        json.endList().end();
+      }
+      case Message _ -> json.message(response);
+    }
   }
 
   /// Begins an object with the header's fields in it, as Go's embedded structures do.

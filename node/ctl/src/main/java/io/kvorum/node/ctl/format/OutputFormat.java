@@ -3,11 +3,11 @@ package io.kvorum.node.ctl.format;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
 
-/// A way to print answers.
+/// A value of `--write-out`.
 public sealed interface OutputFormat
     permits SimpleFormat, JsonFormat, FieldsFormat, TableFormat, ProtobufFormat {
 
-  void print(Printout answer) throws CtlFailure, ConsoleOutput.Closed;
+  void print(Printout result) throws CtlFailure, ConsoleOutput.Closed;
 
   static OutputFormat of(String name, boolean hex, ConsoleOutput output) {
     return switch (name) {
@@ -20,7 +20,7 @@ public sealed interface OutputFormat
     };
   }
 
-  /// Refuses a name that is no format.
+  /// Fails if the name is not a known format.
   static void check(String name) throws CtlFailure {
     switch (name) {
       case "simple", "json", "fields", "table", "protobuf" -> {}

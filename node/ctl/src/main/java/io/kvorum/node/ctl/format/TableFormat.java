@@ -6,48 +6,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/// A framed table, for answers that are rows; long cells are broken between words.
+/// The `table` format. Long cells are wrapped between words.
 record TableFormat(ConsoleOutput output) implements OutputFormat {
 
   /// The widest a column gets before its cells are broken into lines.
   private static final int CELL_WIDTH_MAX = 30;
 
   @Override
-  public void print(Printout answer) throws CtlFailure, ConsoleOutput.Closed {
-    switch (answer) {
-      case Printout.MemberList members -> print(TableRows.members(members));
-      case Printout.EndpointHealth health -> print(TableRows.health(health));
-      case Printout.EndpointStatus status -> print(TableRows.status(status));
-      case Printout.EndpointHash hashes -> print(TableRows.hashes(hashes));
-      case Printout.DatabaseStatus status -> print(TableRows.database(status));
-      case Printout.BackupHash hash -> print(TableRows.backupHash(hash));
-      case Printout.Put _,
-          Printout.Get _,
-          Printout.Delete _,
-          Printout.Txn _,
-          Printout.Watch _,
-          Printout.LeaseGrant _,
-          Printout.LeaseRevoke _,
-          Printout.LeaseTimeToLive _,
-          Printout.LeaseKeepAlive _,
-          Printout.LeaseList _,
-          Printout.MemberAdd _,
-          Printout.MemberRemove _,
-          Printout.MemberUpdate _,
-          Printout.MemberPromote _,
-          Printout.MoveLeader _,
-          Printout.Downgrade _,
-          Printout.Alarms _,
-          Printout.Accounts _ ->
-          throw OutputFormat.unsupported("table");
+  public void print(Printout result) throws CtlFailure, ConsoleOutput.Closed {
+    if (!(result instanceof Printout.Tabular table)) {
+      throw OutputFormat.unsupported("table");
     }
+    output.text(render(TableRows.of(table)));
   }
 
-  private void print(TableRows rows) throws ConsoleOutput.Closed {
-    output.text(render(rows));
-  }
-
-  static String render(TableRows rows) {
+  private static String render(TableRows rows) {
     List<String> header =
         rows.header().stream().map(title -> title.toUpperCase(Locale.ROOT)).toList();
     var widths = new int[header.size()];

@@ -6,7 +6,7 @@ import io.kvorum.node.proto.etcd.StatusResponse;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Answers that are lists of rows, for the plain format and the tables.
+/// A tabular result as text cells, for the simple and table formats.
 record TableRows(List<String> header, List<List<String>> rows) {
 
   TableRows {
@@ -14,9 +14,20 @@ record TableRows(List<String> header, List<List<String>> rows) {
     rows = List.copyOf(rows);
   }
 
-  static TableRows members(Printout.MemberList answer) {
+  static TableRows of(Printout.Tabular result) {
+    return switch (result) {
+      case Printout.MemberList members -> members(members);
+      case Printout.EndpointHealth health -> health(health);
+      case Printout.EndpointStatus status -> status(status);
+      case Printout.EndpointHash hashes -> hashes(hashes);
+      case Printout.DatabaseStatus status -> database(status);
+      case Printout.BackupHash hash -> backupHash(hash);
+    };
+  }
+
+  private static TableRows members(Printout.MemberList result) {
     var rows = new ArrayList<List<String>>();
-    for (Member member : answer.response().getMembersList()) {
+    for (Member member : result.response().getMembersList()) {
       rows.add(
           List.of(
               Long.toHexString(member.getID()),
@@ -30,9 +41,9 @@ record TableRows(List<String> header, List<List<String>> rows) {
         List.of("ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner"), rows);
   }
 
-  static TableRows health(Printout.EndpointHealth answer) {
+  private static TableRows health(Printout.EndpointHealth result) {
     var rows = new ArrayList<List<String>>();
-    for (Printout.Health health : answer.healths()) {
+    for (Printout.Health health : result.healths()) {
       rows.add(
           List.of(
               health.endpoint(),
@@ -43,9 +54,9 @@ record TableRows(List<String> header, List<List<String>> rows) {
     return new TableRows(List.of("endpoint", "health", "took", "error"), rows);
   }
 
-  static TableRows status(Printout.EndpointStatus answer) {
+  private static TableRows status(Printout.EndpointStatus result) {
     var rows = new ArrayList<List<String>>();
-    for (Printout.Status status : answer.statuses()) {
+    for (Printout.Status status : result.statuses()) {
       StatusResponse response = status.response();
       rows.add(
           List.of(
@@ -75,15 +86,15 @@ record TableRows(List<String> header, List<List<String>> rows) {
         rows);
   }
 
-  static TableRows hashes(Printout.EndpointHash answer) {
+  private static TableRows hashes(Printout.EndpointHash result) {
     var rows = new ArrayList<List<String>>();
-    for (Printout.Hash hash : answer.hashes()) {
+    for (Printout.Hash hash : result.hashes()) {
       rows.add(List.of(hash.endpoint(), Integer.toUnsignedString(hash.response().getHash())));
     }
     return new TableRows(List.of("endpoint", "hash"), rows);
   }
 
-  static TableRows database(Printout.DatabaseStatus status) {
+  private static TableRows database(Printout.DatabaseStatus status) {
     return new TableRows(
         List.of("hash", "revision", "total keys", "total size"),
         List.of(
@@ -94,13 +105,13 @@ record TableRows(List<String> header, List<List<String>> rows) {
                 GoText.size(status.bytes()))));
   }
 
-  static TableRows backupHash(Printout.BackupHash answer) {
+  private static TableRows backupHash(Printout.BackupHash result) {
     return new TableRows(
         List.of("hash", "hash revision", "compact revision"),
         List.of(
             List.of(
-                Long.toString(answer.hash()),
-                Long.toString(answer.revision()),
-                Long.toString(answer.compactRevision()))));
+                Long.toString(result.hash()),
+                Long.toString(result.revision()),
+                Long.toString(result.compactRevision()))));
   }
 }

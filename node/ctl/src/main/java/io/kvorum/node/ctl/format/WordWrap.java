@@ -4,10 +4,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// Breaks text into lines of about equal length.
+/// Wraps text into lines of about equal length, as etcdctl's tables do.
 public final class WordWrap {
 
-  /// What a line longer than the limit costs beside its square: only chosen when nothing else fits.
+  /// The penalty for a line over the limit, so that it is chosen only if nothing else fits.
   private static final long OVERLONG_COST = 100_000;
 
   private WordWrap() {}
@@ -56,7 +56,7 @@ public final class WordWrap {
     return lines;
   }
 
-  /// Decides how far the line that begins with word `first` goes, given the choices behind it.
+  /// Chooses the end of the line that starts at word `first`, given the choices for later words.
   private static void choose(String[] words, int first, int bound, long[] cost, int[] end) {
     int length = -1;
     for (int next = first + 1; next <= words.length; next++) {

@@ -20,8 +20,8 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 
-/// Copies users, roles, permissions and who has which role. Passwords are no part of any answer, so
-/// a new user gets one that nobody knows, to be set by `user passwd`.
+/// Copies users, roles, permissions and role grants. The API does not return passwords, so a new
+/// user gets a random one.
 final class AuthCopier {
 
   private static final int PASSWORD_BYTES = 33;
@@ -38,7 +38,7 @@ final class AuthCopier {
 
   /// What was copied.
   ///
-  /// @param newUsers those that have no password that anybody knows
+  /// @param newUsers the users that got a random password
   record Copied(int roles, int users, List<String> newUsers) {
     Copied {
       newUsers = List.copyOf(newUsers);
@@ -50,8 +50,8 @@ final class AuthCopier {
     List<String> roles = roles(source);
     for (String role : roles) {
       if (!present.contains(role)) {
-        AuthRoleAddRequest request = AuthRoleAddRequest.newBuilder().setName(role).build();
-        var _ = target.read(channel -> AuthGrpc.newBlockingStub(channel).roleAdd(request));
+        var request = AuthRoleAddRequest.newBuilder().setName(role).build();
+        var _ = target.read(AuthGrpc.getRoleAddMethod(), request);
       }
       copyPermissions(role);
     }
@@ -69,17 +69,13 @@ final class AuthCopier {
   }
 
   private static List<String> roles(Client client) throws CtlFailure, IOException {
-    AuthRoleListRequest request = AuthRoleListRequest.getDefaultInstance();
-    return client
-        .read(channel -> AuthGrpc.newBlockingStub(channel).roleList(request))
-        .getRolesList();
+    var request = AuthRoleListRequest.getDefaultInstance();
+    return client.read(AuthGrpc.getRoleListMethod(), request).getRolesList();
   }
 
   private static List<String> users(Client client) throws CtlFailure, IOException {
-    AuthUserListRequest request = AuthUserListRequest.getDefaultInstance();
-    return client
-        .read(channel -> AuthGrpc.newBlockingStub(channel).userList(request))
-        .getUsersList();
+    var request = AuthUserListRequest.getDefaultInstance();
+    return client.read(AuthGrpc.getUserListMethod(), request).getUsersList();
   }
 
   private void copyPermissions(String role) throws CtlFailure, IOException {
@@ -87,45 +83,43 @@ final class AuthCopier {
     List<Permission> present = permissions(target, role);
     for (Permission permission : present) {
       if (!wanted.contains(permission)) {
-        AuthRoleRevokePermissionRequest request =
+        var request =
             AuthRoleRevokePermissionRequest.newBuilder()
                 .setRole(role)
                 .setKey(permission.getKey())
                 .setRangeEnd(permission.getRangeEnd())
                 .build();
-        var _ =
-            target.read(channel -> AuthGrpc.newBlockingStub(channel).roleRevokePermission(request));
+        var _ = target.read(AuthGrpc.getRoleRevokePermissionMethod(), request);
       }
     }
     for (Permission permission : wanted) {
       if (!present.contains(permission)) {
-        AuthRoleGrantPermissionRequest request =
+        var request =
             AuthRoleGrantPermissionRequest.newBuilder().setName(role).setPerm(permission).build();
-        var _ =
-            target.read(channel -> AuthGrpc.newBlockingStub(channel).roleGrantPermission(request));
+        var _ = target.read(AuthGrpc.getRoleGrantPermissionMethod(), request);
       }
     }
   }
 
-  /// Root may do everything, which some releases show as a permission.
+  /// Some releases list root's implicit access as a permission. It is not copied.
   private static List<Permission> permissions(Client client, String role)
       throws CtlFailure, IOException {
     if (role.equals(ROOT)) {
       return List.of();
     }
-    AuthRoleGetRequest request = AuthRoleGetRequest.newBuilder().setRole(role).build();
-    return client.read(channel -> AuthGrpc.newBlockingStub(channel).roleGet(request)).getPermList();
+    var request = AuthRoleGetRequest.newBuilder().setRole(role).build();
+    return client.read(AuthGrpc.getRoleGetMethod(), request).getPermList();
   }
 
   private void add(String user) throws CtlFailure, IOException {
     var bytes = new byte[PASSWORD_BYTES];
     random.nextBytes(bytes);
-    AuthUserAddRequest request =
+    var request =
         AuthUserAddRequest.newBuilder()
             .setName(user)
             .setPassword(Base64.getEncoder().encodeToString(bytes))
             .build();
-    var _ = target.read(channel -> AuthGrpc.newBlockingStub(channel).userAdd(request));
+    var _ = target.read(AuthGrpc.getUserAddMethod(), request);
   }
 
   private void copyGrants(String user) throws CtlFailure, IOException {
@@ -133,24 +127,20 @@ final class AuthCopier {
     List<String> present = grants(target, user);
     for (String role : present) {
       if (!wanted.contains(role)) {
-        AuthUserRevokeRoleRequest request =
-            AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role).build();
-        var _ = target.read(channel -> AuthGrpc.newBlockingStub(channel).userRevokeRole(request));
+        var request = AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role).build();
+        var _ = target.read(AuthGrpc.getUserRevokeRoleMethod(), request);
       }
     }
     for (String role : wanted) {
       if (!present.contains(role)) {
-        AuthUserGrantRoleRequest request =
-            AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build();
-        var _ = target.read(channel -> AuthGrpc.newBlockingStub(channel).userGrantRole(request));
+        var request = AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build();
+        var _ = target.read(AuthGrpc.getUserGrantRoleMethod(), request);
       }
     }
   }
 
   private static List<String> grants(Client client, String user) throws CtlFailure, IOException {
-    AuthUserGetRequest request = AuthUserGetRequest.newBuilder().setName(user).build();
-    return client
-        .read(channel -> AuthGrpc.newBlockingStub(channel).userGet(request))
-        .getRolesList();
+    var request = AuthUserGetRequest.newBuilder().setName(user).build();
+    return client.read(AuthGrpc.getUserGetMethod(), request).getRolesList();
   }
 }

@@ -3,16 +3,14 @@ package io.kvorum.node.ctl.migrate;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.ctl.client.RemoteStore;
 import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.mvcc.Event;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Brings changes over as fast as they come: whole revisions are gathered and the last change of
-/// each key is written. Nobody reads half a revision, unless one alone is more than a transaction
-/// holds; revision numbers are the target's own.
+/// Applies changes in batches of whole revisions, writing only the last change of each key. A
+/// revision is split only if it exceeds the transaction limits. Revision numbers are not preserved.
 final class BatchingApplier implements ChangeApplier {
 
   private final RemoteStore target;
@@ -41,26 +39,15 @@ final class BatchingApplier implements ChangeApplier {
 
   @Override
   public void flush() throws CtlFailure, IOException {
-    var batch = new TxnBatch(limits);
+    var batch = new TxnBatch(limits, target::commit);
     for (Event change : gathered.values()) {
-      RequestOp operation = operation(change);
-      if (!batch.hasRoomFor(operation)) {
-        var _ = target.commit(batch.take());
+      if (change.getType() != Event.EventType.DELETE) {
+        leases.ensure(change.getKv().getLease());
       }
-      batch.add(operation);
+      batch.add(TxnBatch.replay(change));
     }
-    if (!batch.isEmpty()) {
-      var _ = target.commit(batch.take());
-    }
+    batch.flush();
     gathered.clear();
     bytes = 0;
-  }
-
-  private RequestOp operation(Event change) throws CtlFailure, IOException {
-    if (change.getType() == Event.EventType.DELETE) {
-      return TxnBatch.delete(change.getKv().getKey());
-    }
-    leases.ensure(change.getKv().getLease());
-    return TxnBatch.put(change.getKv());
   }
 }

@@ -5,13 +5,12 @@ import io.kvorum.node.proto.mvcc.Event;
 import java.io.IOException;
 import java.util.List;
 
-/// How changes of the source are brought to the target.
+/// Applies the source's changes to the target.
 sealed interface ChangeApplier permits BatchingApplier, RevisionPreservingApplier {
 
-  /// Brings over all changes of one revision, which follows the one before it. They may be on their
-  /// way when this returns.
+  /// Applies the changes of the next revision, possibly asynchronously.
   void apply(long revision, List<Event> changes) throws CtlFailure, IOException;
 
-  /// Waits until everything so far is there.
+  /// Waits until all changes so far are committed.
   void flush() throws CtlFailure, IOException;
 }

@@ -7,13 +7,13 @@ import java.io.IOException;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
-/// Two stores read side by side: each key once, with what either of them holds under it.
+/// Iterates over the keys of source and target together, in key order.
 final class KeyMergeJoin {
 
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
 
-  /// What stands under one key.
+  /// The entries of both clusters for one key.
   sealed interface Pair {
     record SourceOnly(KeyValue source) implements Pair {}
 
@@ -34,24 +34,18 @@ final class KeyMergeJoin {
   @Nullable Pair next() throws CtlFailure, IOException {
     KeyValue left = source.peek();
     KeyValue right = target.peek();
-    if (left == null && right == null) {
+    if (left != null && (right == null || ORDER.compare(left.getKey(), right.getKey()) < 0)) {
+      var _ = source.next();
+      return new Pair.SourceOnly(left);
+    }
+    if (right == null) {
       return null;
     }
-    int order =
-        left == null ? 1 : right == null ? -1 : ORDER.compare(left.getKey(), right.getKey());
-    KeyValue taken = order > 0 ? right : left;
-    if (taken == null) {
-      throw new IllegalStateException("a pair without a side");
+    var _ = target.next();
+    if (left == null || !left.getKey().equals(right.getKey())) {
+      return new Pair.TargetOnly(right);
     }
-    if (order <= 0) {
-      var _ = source.next();
-    }
-    if (order >= 0) {
-      var _ = target.next();
-    }
-    if (order == 0 && right != null) {
-      return new Pair.Both(taken, right);
-    }
-    return order < 0 ? new Pair.SourceOnly(taken) : new Pair.TargetOnly(taken);
+    var _ = source.next();
+    return new Pair.Both(left, right);
   }
 }

@@ -10,8 +10,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/// The pairs of a store as they were at one revision, in the order of their keys, fetched a page at
-/// a time. Pages grow and shrink with the pairs, so that memory stays bounded whatever they hold.
+/// Iterates over a key range at one revision, page by page. The page size adapts to the size of the
+/// values, so memory stays bounded.
 final class KeyPager {
 
   private static final int FIRST_LIMIT = 32;
@@ -39,7 +39,7 @@ final class KeyPager {
 
   /// The next pair without taking it; null at the end.
   ///
-  /// @throws Failure `Errors.isCompacted` when the revision was compacted meanwhile
+  /// @throws CtlFailure `RpcErrors.isCompacted` when the revision was compacted meanwhile
   @Nullable KeyValue peek() throws CtlFailure, IOException {
     if (fetched.isEmpty() && more) {
       fetch();

@@ -27,12 +27,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// The leases of one store, held under the same ids in another for as long as changes are brought
-/// over.
+/// Keeps the source's leases alive in the target, under the same IDs, during a migration.
 ///
-/// None of them may end by itself meanwhile: its keys would go before the source's do. So all are
-/// renewed, and one that has ended in the source is given back when the deletion of its keys has
-/// arrived. At the end every lease has its whole time, as after a change of the leader.
+/// A lease must not expire in the target first, or its keys would be deleted too early. So all
+/// leases are renewed, and one that ended in the source is revoked after the deletion of its keys
+/// has been applied. At the cutover every lease has its full TTL, as after a leader change.
 final class LeaseMirror implements AutoCloseable {
 
   private static final Duration TICK = Duration.ofMillis(250);
@@ -40,7 +39,7 @@ final class LeaseMirror implements AutoCloseable {
   /// How long renewals wait for their answers.
   private static final Duration ANSWERS_MAX = Duration.ofSeconds(3);
 
-  /// For one that ended before it could be asked how long it was to live. Its end is on its way.
+  /// The TTL for a lease that ended before its TTL could be read. It will be revoked soon.
   private static final long ENDED_TTL_SECONDS = 60;
 
   /// One lease as the target holds it.
@@ -62,12 +61,12 @@ final class LeaseMirror implements AutoCloseable {
   private final boolean remainingOnly;
   private final Map<Long, Copy> copies = new ConcurrentHashMap<>();
 
-  /// Leases that have ended in the source, with a revision of it that shows all that followed.
+  /// Leases that ended in the source, each with a source revision that includes their deletions.
   private final Map<Long, Long> ended = new TreeMap<>();
 
   private final Thread renewer;
 
-  /// @param remainingOnly whether they are granted what is left of their time instead of the whole
+  /// @param remainingOnly whether to grant the remaining TTL instead of the full one
   LeaseMirror(Client source, Client target, boolean remainingOnly) {
     this.source = source;
     this.target = target;
@@ -108,9 +107,9 @@ final class LeaseMirror implements AutoCloseable {
   }
 
   private void grant(long id, long seconds) throws CtlFailure, IOException {
-    LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(id).setTTL(seconds).build();
+    var request = LeaseGrantRequest.newBuilder().setID(id).setTTL(seconds).build();
     try {
-      var _ = target.read(channel -> LeaseGrpc.newBlockingStub(channel).leaseGrant(request));
+      var _ = target.read(LeaseGrpc.getLeaseGrantMethod(), request);
     } catch (CtlFailure e) {
       if (!e.text().equals("etcdserver: lease already exists")) {
         throw e;
@@ -119,11 +118,10 @@ final class LeaseMirror implements AutoCloseable {
     copies.put(id, new Copy(seconds));
   }
 
-  /// Compares the source's leases with those held: new ones are granted, and those that have ended
-  /// are given back when all that happened until then has arrived.
+  /// Grants new leases, and revokes ended ones whose deletions have been applied.
   ///
   /// @param everything whether leases without keys are copied, too
-  /// @param applied the revision of the source that has arrived
+  /// @param applied the last source revision applied to the target
   /// @param from the source, asked for its revision
   void sync(boolean everything, long applied, RemoteStore from) throws CtlFailure, IOException {
     Set<Long> living = list(source);
@@ -135,7 +133,7 @@ final class LeaseMirror implements AutoCloseable {
     List<Long> missing = new ArrayList<>(copies.keySet());
     missing.removeIf(living::contains);
     for (long id : missing) {
-      // The list may be an older member's; this is answered by the leader.
+      // The list may come from a stale member. TimeToLive is answered by the leader.
       if (!ended.containsKey(id) && timeToLive(source, id, false).getTTL() < 0) {
         ended.put(id, from.revision());
       }
@@ -143,15 +141,14 @@ final class LeaseMirror implements AutoCloseable {
     Iterator<Map.Entry<Long, Long>> waiting = ended.entrySet().iterator();
     while (waiting.hasNext()) {
       Map.Entry<Long, Long> lease = waiting.next();
-      if (applied >= lease.getValue() && isGivenBack(lease.getKey())) {
+      if (applied >= lease.getValue() && maybeRevoke(lease.getKey())) {
         waiting.remove();
       }
     }
   }
 
-  /// Revokes a lease that ended in the source, unless it was granted once more, or that would
-  /// delete what the source has.
-  private boolean isGivenBack(long id) throws CtlFailure, IOException {
+  /// Revokes an ended lease unless the source granted it again. False if it still has keys.
+  private boolean maybeRevoke(long id) throws CtlFailure, IOException {
     if (timeToLive(source, id, false).getTTL() >= 0) {
       return true;
     }
@@ -159,9 +156,9 @@ final class LeaseMirror implements AutoCloseable {
       return false;
     }
     copies.remove(id);
-    LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
+    var request = LeaseRevokeRequest.newBuilder().setID(id).build();
     try {
-      var _ = target.read(channel -> LeaseGrpc.newBlockingStub(channel).leaseRevoke(request));
+      var _ = target.read(LeaseGrpc.getLeaseRevokeMethod(), request);
     } catch (CtlFailure e) {
       if (!e.text().equals("etcdserver: requested lease not found")) {
         throw e;
@@ -174,9 +171,7 @@ final class LeaseMirror implements AutoCloseable {
     var ids = new TreeSet<Long>();
     for (LeaseStatus lease :
         client
-            .read(channel ->
-                LeaseGrpc.newBlockingStub(channel)
-                    .leaseLeases(LeaseLeasesRequest.getDefaultInstance()))
+            .read(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance())
             .getLeasesList()) {
       ids.add(lease.getID());
     }
@@ -185,9 +180,8 @@ final class LeaseMirror implements AutoCloseable {
 
   static LeaseTimeToLiveResponse timeToLive(Client client, long id, boolean keys)
       throws CtlFailure, IOException {
-    LeaseTimeToLiveRequest request =
-        LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build();
-    return client.read(channel -> LeaseGrpc.newBlockingStub(channel).leaseTimeToLive(request));
+    var request = LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build();
+    return client.read(LeaseGrpc.getLeaseTimeToLiveMethod(), request);
   }
 
   private void renewForever(Client renewals) {
@@ -245,7 +239,7 @@ final class LeaseMirror implements AutoCloseable {
     }
   }
 
-  /// A lease that the target has lost is forgotten, so that who needs it grants it again.
+  /// Forgets a lease that the target has lost, so that its next use grants it again.
   private void renewed(LeaseKeepAliveResponse response) {
     if (response.getTTL() <= 0) {
       copies.remove(response.getID());

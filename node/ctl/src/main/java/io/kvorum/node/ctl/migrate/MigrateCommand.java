@@ -10,98 +10,86 @@ import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
+import io.kvorum.node.ctl.snapshot.RestoreProcess;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 
-/// migrate: brings a running etcd, or any store of its API, over.
+/// `migrate`: its flags and help. [Migration] does the work.
 public final class MigrateCommand {
 
   private static final int OPERATIONS = 128;
 
-  /// Below the 1.5 MiB that a store takes by default, with room for what surrounds the operations.
+  /// Below the server's default limit of 1.5 MiB, with room for the request's overhead.
   private static final int BYTES = 1 << 20;
 
-  /// How long a call may take when --command-timeout does not say.
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  /// The timeout of a call unless `--command-timeout` is set.
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(60);
 
-  private static final List<FlagSpec> FLAGS = flags();
+  private static final String DETAILS =
+      """
+      There are three ways to migrate:
+
+      1. Over the API, into a running, empty cluster. This copies keys, values and leases (with
+         their IDs), and with --with-auth also users, roles and permissions. Revisions and
+         versions are not preserved, because the API cannot set them.
+           migrate --source-endpoints OLD --endpoints NEW
+      2. With all revisions and history. --data-dir creates a new member's data directory from
+         a live snapshot of the source. Start that member. --keep-revisions then replays each
+         later revision of the source as one transaction, so revision numbers stay equal.
+           migrate --source-endpoints OLD --data-dir DIR --name NAME --initial-cluster ...
+           migrate --source-endpoints OLD --endpoints NEW --keep-revisions --follow
+      3. Offline, with `snapshot save` and `snapshot restore`.
+
+      Without --follow, migrate exits when the target has caught up. With --follow, it runs
+      until Ctrl-C or SIGTERM. Stop the source's writers, then press Ctrl-C: migrate copies the
+      remaining changes, compares both clusters key by key, and exits with 0 if they are equal.
+      No other client may write to the target during the migration. To resume after an
+      interruption, run way 1 again with --overwrite, or way 2 again unchanged.
+
+      Leases: migrate renews each lease in the target while it is alive in the source. After the
+      cutover it has its full TTL; with --lease-time=remaining, only what was left of it. In a
+      target created by --data-dir, no lease expires for the first ten minutes. (For several
+      members, use snapshot restore --lease-grace=600.) If --keep-revisions is stopped for
+      longer than the shortest TTL, a lease can expire in the target and the revisions diverge.
+      migrate reports this, and you must seed the target again.
+
+      Passwords: ways 2 and 3 preserve users, roles and passwords. Way 1 cannot read passwords,
+      so new users get random ones. Set them with `user passwd NAME` before `auth enable`.
+      """;
 
   public static final Subcommand MIGRATE =
-      new Subcommand(
-          "migrate",
-          "",
-          "bring a running etcd (3.4 or later) over to this store",
-          """
-          Three ways, from the least to the most that is kept:
-
-          1. Into a running, empty store, over the API: keys, values, leases (same ids), and with
-             --with-auth users, roles and permissions. Create and mod revisions and versions start
-             anew, because the API has no way to set them.
-               migrate --source-endpoints OLD --endpoints NEW
-          2. With all revisions and the history: --data-dir writes the data directory of a new
-             member from a live backup of the source. Start it, then bring what happened since, one
-             transaction for each revision, so that the numbers stay the same:
-               migrate --source-endpoints OLD --data-dir DIR --name NAME --initial-cluster ...
-               migrate --source-endpoints OLD --endpoints NEW --keep-revisions --follow
-          3. Offline, from a file of `snapshot save`: snapshot restore. Users, roles and passwords
-             come along here and in 2.
-
-          Without --follow it ends when it has caught up with the source. With --follow it goes on
-          until Ctrl-C or SIGTERM: stop the writers, press it, and it brings the rest, compares both
-          stores key by key, and ends with 0 when they are equal. Run again after an interruption:
-          1 with --overwrite, 2 as it was. Nobody else may write to the target meanwhile.
-
-          Leases of a target seeded by --data-dir do not end within the first ten minutes (a file for
-          several members: snapshot restore --lease-grace=600), so that there is time to start it.
-          If --keep-revisions is away for longer than the shortest lease lives, a lease may end in
-          the target by itself, and the numbers are out of step: it says so, and the target has to
-          be seeded again.
-
-          A lease is renewed in the target for as long as it lives in the source, and has its whole
-          time after the switch; --lease-time=remaining grants only what was left of it instead.
-          Passwords cannot be read over the API: users that --with-auth adds get one that nobody
-          knows. Set them with `user passwd NAME` before `auth enable`.
-          """
-              .strip(),
-          FLAGS,
-          MigrateCommand::run);
+      Subcommand.of(
+              "migrate",
+              "copy a running etcd cluster (3.4 or later) to this one",
+              MigrateCommand::run,
+              FlagSpec.text("prefix", "", "migrate only the keys with this prefix"),
+              FlagSpec.toggle("overwrite", "make a non-empty target equal to the source"),
+              FlagSpec.toggle("keep-revisions", "preserve revision numbers; needs a seeded target"),
+              FlagSpec.toggle("follow", "replicate changes until Ctrl-C or SIGTERM"),
+              FlagSpec.toggle("with-auth", "also copy users, roles and permissions"),
+              FlagSpec.text("lease-time", "granted", "TTL of copied leases: granted or remaining"),
+              FlagSpec.number("max-txn-ops", OPERATIONS, "maximum operations per transaction"),
+              FlagSpec.number("max-txn-bytes", BYTES, "maximum bytes per transaction"))
+          .withFlags(SecondClusterFlags.flags("source-", "the source"))
+          .withFlags(RestoreProcess.MEMBER_FLAGS)
+          .withDetails(DETAILS);
 
   private MigrateCommand() {}
 
-  private static List<FlagSpec> flags() {
-    var flags = new ArrayList<>(SecondClusterFlags.flags("source-", "the source"));
-    flags.addAll(
-        List.of(
-            FlagSpec.text("prefix", "", "only keys that start so"),
-            FlagSpec.toggle("overwrite", "make a target that is not empty equal to the source"),
-            FlagSpec.toggle("keep-revisions", "one target revision for each of the source's"),
-            FlagSpec.toggle("follow", "go on until a signal comes, then switch"),
-            FlagSpec.toggle("with-auth", "copy users, roles and permissions"),
-            FlagSpec.text(
-                "lease-time", "granted", "granted or remaining: the time leases start with"),
-            FlagSpec.number("max-txn-ops", OPERATIONS, "operations that the target takes at once"),
-            FlagSpec.number("max-txn-bytes", BYTES, "bytes that the target takes at once")));
-    flags.addAll(DataDirSeeder.FLAGS);
-    return flags;
-  }
-
   private static void run(Invocation invocation) throws CtlFailure, IOException {
-    if (!invocation.arguments().isEmpty()) {
-      throw CtlFailure.badArguments("migrate takes no arguments");
-    }
+    invocation.requireArguments(0, "migrate takes no arguments");
     FlagValues flags = invocation.flags();
     if (!flags.isSet("source-endpoints")) {
-      throw CtlFailure.badArguments("migrate needs --source-endpoints: the store to bring over");
+      throw CtlFailure.badArguments("migrate needs --source-endpoints: the cluster to copy from");
     }
-    CtlConfig from = patient(invocation, SecondClusterFlags.settings(invocation, "source-"));
+    CtlConfig from =
+        withCallTimeout(invocation, SecondClusterFlags.settings(invocation, "source-"));
     try (Client source = Client.open(from, invocation.console())) {
       if (flags.isSet("data-dir")) {
         DataDirSeeder.run(invocation, source);
         return;
       }
-      CtlConfig to = patient(invocation, invocation.settings());
+      CtlConfig to = withCallTimeout(invocation, invocation.settings());
       try (Client target = Client.open(to, invocation.console())) {
         Migration.Options options = options(invocation, to.commandTimeout());
         KeySpan scope = KeySpan.prefix(ByteString.copyFromUtf8(flags.text("prefix")));
@@ -115,9 +103,11 @@ public final class MigrateCommand {
     }
   }
 
-  /// A call among thousands that is slow once is no reason to give up.
-  private static CtlConfig patient(Invocation invocation, CtlConfig settings) {
-    return invocation.flags().isSet("command-timeout") ? settings : settings.within(PATIENCE);
+  /// One slow call among thousands should not abort the migration.
+  private static CtlConfig withCallTimeout(Invocation invocation, CtlConfig settings) {
+    return invocation.flags().isSet("command-timeout")
+        ? settings
+        : settings.withCommandTimeout(CALL_TIMEOUT);
   }
 
   private static Migration.Options options(Invocation invocation, Duration timeout)
@@ -125,15 +115,15 @@ public final class MigrateCommand {
     FlagValues flags = invocation.flags();
     String leaseTime = flags.text("lease-time");
     if (!leaseTime.equals("granted") && !leaseTime.equals("remaining")) {
-      throw CtlFailure.badArguments("--lease-time is granted or remaining, not " + leaseTime);
+      throw CtlFailure.badArguments("--lease-time must be granted or remaining, not " + leaseTime);
     }
-    boolean inStep = flags.on("keep-revisions");
-    if (inStep && (flags.on("overwrite") || flags.isSet("prefix"))) {
+    boolean keepRevisions = flags.on("keep-revisions");
+    if (keepRevisions && (flags.on("overwrite") || flags.isSet("prefix"))) {
       throw CtlFailure.badArguments(
-          "--keep-revisions is about the whole store: neither --prefix nor --overwrite go with it");
+          "--keep-revisions cannot be combined with --prefix or --overwrite");
     }
     return new Migration.Options(
-        inStep,
+        keepRevisions,
         flags.on("follow"),
         flags.on("overwrite"),
         flags.on("with-auth"),

@@ -18,29 +18,29 @@ import java.time.Duration;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Brings one running store to another: copies what it holds (or takes up a target that was
-/// restored from its backup), follows its changes until the switch, and compares both.
+/// Migrates one running cluster to another: copies its keys (or starts from a restored snapshot),
+/// follows its changes until the cutover, and compares both.
 ///
-/// All of the source's revisions up to one are in the target, or none of what follows it: whatever
-/// interrupts this, the target is a state that the source was in, but for half a first copy.
+/// Changes are applied in revision order. After the initial copy, an interruption therefore leaves
+/// the target in a state that the source once had.
 final class Migration {
 
-  private static final Duration PATIENCE = Duration.ofMillis(200);
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
   private static final Duration LEASES_EVERY = Duration.ofSeconds(2);
 
-  /// How often a copy starts over because the source has compacted what it was reading.
+  /// How often the copy restarts because the source compacted the revision being read.
   private static final int ROUNDS_MAX = 10;
 
-  /// How often the goal of one that ends by itself moves with a source that is written to.
+  /// Without `--follow`: how often the final revision may advance while the source is written to.
   private static final int GOALS_MAX = 5;
 
-  /// What is to be done.
+  /// The options of a migration.
   ///
-  /// @param inStep whether revision numbers stay the same; the target was restored from a backup
-  /// @param follow whether it goes on until a signal comes
-  /// @param overwrite whether what the target holds may be overwritten and deleted
+  /// @param keepRevisions whether to preserve revisions; the target was restored from a snapshot
+  /// @param follow whether to run until a signal arrives
+  /// @param overwrite whether existing keys of the target may be overwritten and deleted
   record Options(
-      boolean inStep,
+      boolean keepRevisions,
       boolean follow,
       boolean overwrite,
       boolean accounts,
@@ -54,7 +54,7 @@ final class Migration {
   private final ConsoleOutput output;
   private final ProgressReporter progress;
   private volatile boolean switching;
-  private long saidPosition;
+  private long reportedPosition;
   private long leasesSynced = System.nanoTime();
 
   Migration(Options options, RemoteStore source, RemoteStore target, Console console) {
@@ -70,15 +70,15 @@ final class Migration {
       ShutdownSignals.listen(() -> switching = true, ShutdownSignals.UNBOUNDED);
     }
     try (var leases = new LeaseMirror(source.client(), target.client(), options.remainingTime())) {
-      if (options.inStep()) {
+      if (options.keepRevisions()) {
         begin();
       } else {
-        requireRoom();
+        requireEmptyTarget();
       }
       if (source.scope().isEverything()) {
         leases.copyAll();
       }
-      long at = bring(leases);
+      long at = copyAndFollow(leases);
       if (options.accounts()) {
         copyAccounts();
       }
@@ -88,7 +88,7 @@ final class Migration {
 
   // ---- the beginning
 
-  private void requireRoom() throws CtlFailure, IOException {
+  private void requireEmptyTarget() throws CtlFailure, IOException {
     ResponseHeader from = source.header();
     ResponseHeader to = target.header();
     if (from.getClusterId() == to.getClusterId() && from.getMemberId() == to.getMemberId()) {
@@ -97,15 +97,12 @@ final class Migration {
     long keys = target.count(0);
     if (keys > 0 && !options.overwrite()) {
       throw CtlFailure.error(
-          ("the target holds %d keys%s already: nothing was written. --overwrite makes it equal to"
-                  + " the source (also after an interruption; what is equal is not sent again, what"
-                  + " the source has not is deleted); --prefix limits all of this to some keys;"
-                  + " --keep-revisions goes on with a target restored from the source's backup")
+          ("the target already has %d keys%s; nothing was written. Use --overwrite to make it equal to the source (this deletes other keys, and resumes an interrupted run), --prefix to migrate only some keys, or --keep-revisions if the target was restored from a snapshot of the source")
               .formatted(keys, source.scope().isEverything() ? "" : " under the prefix"));
     }
   }
 
-  /// Both must have been the same at the target's revision.
+  /// Checks that the target equals the source at the target's revision.
   private void begin() throws CtlFailure, IOException {
     long there = target.revision();
     long here = source.revision();
@@ -118,28 +115,28 @@ final class Migration {
       try {
         MigrationVerifier.Result result = compare(there, there);
         if (!result.isEqual()) {
-          progress.say("the target is not what the source was at its revision: seed it again");
+          progress.report("the target differs from the source at its revision: seed it again");
         }
         require(result);
       } catch (CtlFailure e) {
-        throw RpcErrors.isCompacted(e) ? tooLate(there) : e;
+        throw RpcErrors.isCompacted(e) ? historyCompacted(there) : e;
       }
     }
-    progress.say("both are equal at revision " + there);
+    progress.report("both are equal at revision " + there);
   }
 
   // ---- copying and following
 
-  /// Brings everything over and compares it.
+  /// Copies, follows and verifies.
   ///
   /// @return the revision of the source that the target is at
-  private long bring(LeaseMirror leases) throws CtlFailure, IOException {
+  private long copyAndFollow(LeaseMirror leases) throws CtlFailure, IOException {
     for (int round = 1; ; round++) {
       try {
-        long start = options.inStep() ? target.revision() : copy(leases);
+        long start = options.keepRevisions() ? target.revision() : copy(leases);
         long at = follow(leases, start);
         MigrationVerifier.Result result = compare(at, target.revision());
-        // A source of before 3.4.25 may say early that all was sent of a range.
+        // Before 3.4.25, etcd may send a progress notification ahead of a range's events.
         if (result.isEqual() || source.scope().isEverything() || round == ROUNDS_MAX) {
           require(result);
           report(result, at);
@@ -149,17 +146,17 @@ final class Migration {
         if (!RpcErrors.isCompacted(e) || round == ROUNDS_MAX) {
           throw e;
         }
-        if (options.inStep()) {
-          throw tooLate(target.revision());
+        if (options.keepRevisions()) {
+          throw historyCompacted(target.revision());
         }
       }
-      progress.say("the source has compacted or gone on meanwhile: comparing again");
+      progress.report("the source was compacted or changed in the meantime: comparing again");
     }
   }
 
-  private static CtlFailure tooLate(long revision) {
+  private static CtlFailure historyCompacted(long revision) {
     return CtlFailure.error(
-        ("the source has compacted what follows revision %d: the numbers cannot be kept in step;"
+        ("the source has compacted the history after revision %d, so revisions cannot be preserved;"
                 + " seed the target again from the source")
             .formatted(revision));
   }
@@ -171,10 +168,10 @@ final class Migration {
     return revision;
   }
 
-  /// Brings changes until the switch; the revision reached.
+  /// Applies changes until the cutover and returns the revision reached.
   private long follow(LeaseMirror leases, long from) throws CtlFailure, IOException {
     ChangeApplier applier =
-        options.inStep()
+        options.keepRevisions()
             ? new RevisionPreservingApplier(
                 target, leases, options.limits().operations(), options.timeout(), from)
             : new BatchingApplier(target, leases, options.limits());
@@ -182,38 +179,38 @@ final class Migration {
     long at = from;
     try (var feed = new ChangeFeed(source, from + 1)) {
       while (!goal.isReached(at)) {
-        switch (feed.next(PATIENCE)) {
-          case ChangeFeed.News.Changes(var revision, var changes) -> {
+        switch (feed.next(POLL_TIMEOUT)) {
+          case ChangeFeed.Update.Changes(var revision, var changes) -> {
             applier.apply(revision, changes);
             at = revision;
           }
-          case ChangeFeed.News.Progress(var revision) -> at = Math.max(at, revision);
-          case ChangeFeed.News.Compacted _ -> throw CtlFailure.error(RpcErrors.COMPACTED);
-          case ChangeFeed.News.Quiet _ -> {
+          case ChangeFeed.Update.Progress(var revision) -> at = Math.max(at, revision);
+          case ChangeFeed.Update.Compacted _ -> throw CtlFailure.error(RpcErrors.COMPACTED);
+          case ChangeFeed.Update.Idle _ -> {
             applier.flush();
             if (!source.scope().isEverything()) {
-              feed.askProgress();
+              feed.requestProgress();
             }
           }
         }
         synchronize(leases, applier, at);
-        sayPosition(at);
+        reportPosition(at);
       }
       applier.flush();
     }
     return at;
   }
 
-  private void sayPosition(long at) throws ConsoleOutput.Closed {
-    if (at != saidPosition) {
-      progress.maybeSay(() -> {
-        saidPosition = at;
+  private void reportPosition(long at) throws ConsoleOutput.Closed {
+    if (at != reportedPosition) {
+      progress.maybeReport(() -> {
+        reportedPosition = at;
         return "the target is at revision %d of the source".formatted(at);
       });
     }
   }
 
-  /// Up to which revision changes are followed.
+  /// The revision at which following stops.
   private final class Goal {
 
     private long revision = options.follow() ? Long.MAX_VALUE : 0;
@@ -223,7 +220,7 @@ final class Migration {
       if (options.follow()) {
         if (switching && revision == Long.MAX_VALUE) {
           revision = source.revision();
-          progress.say("switching: the source ends at revision " + revision);
+          progress.report("cutting over: the source's last revision is " + revision);
         }
         return at >= revision;
       }
@@ -252,15 +249,15 @@ final class Migration {
   // ---- the end
 
   private MigrationVerifier.Result compare(long here, long there) throws CtlFailure, IOException {
-    progress.say(
+    progress.report(
         "comparing revision %d of the source with %d of the target".formatted(here, there));
-    return new MigrationVerifier(options.inStep(), progress)
+    return new MigrationVerifier(options.keepRevisions(), progress)
         .run(new KeyPager(source, here), new KeyPager(target, there));
   }
 
   private void require(MigrationVerifier.Result result) throws CtlFailure, IOException {
     for (String difference : result.differences()) {
-      progress.say(difference);
+      progress.report(difference);
     }
     if (!result.isEqual()) {
       throw CtlFailure.error(
@@ -275,15 +272,15 @@ final class Migration {
     output.line(
         "verified: keys, values and leases of keys%s are equal, sha256 %s"
             .formatted(
-                options.inStep() ? ", create and mod revisions and versions" : "",
+                options.keepRevisions() ? ", create and mod revisions and versions" : "",
                 result.digest()));
-    if (options.inStep() && sameHistory(at)) {
+    if (options.keepRevisions() && sameHistory(at)) {
       output.line("verified: HashKV, the hash of the history, is the same in both");
     }
   }
 
-  /// Whether the hash over all that both hold of their history says that it is the same. Hashes of
-  /// different releases, or behind different compactions, say nothing.
+  /// Whether both clusters report the same HashKV. Hashes of different releases or compact
+  /// revisions are not comparable, so false proves nothing.
   private boolean sameHistory(long revision) throws ConsoleOutput.Closed {
     HashKVResponse here = hash(source.client(), revision);
     HashKVResponse there = hash(target.client(), revision);
@@ -293,12 +290,12 @@ final class Migration {
         && here.getHash() == there.getHash();
   }
 
-  /// The hash of a store's history at one of its members; null where it is not to be had.
+  /// One member's HashKV, or null if it is unavailable.
   private static @Nullable HashKVResponse hash(Client client, long revision)
       throws ConsoleOutput.Closed {
     try {
-      HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
-      return client.read(channel -> MaintenanceGrpc.newBlockingStub(channel).hashKV(request));
+      var request = HashKVRequest.newBuilder().setRevision(revision).build();
+      return client.read(MaintenanceGrpc.getHashKVMethod(), request);
     } catch (CtlFailure | StatusRuntimeException _) {
       return null;
     }
@@ -311,13 +308,13 @@ final class Migration {
       output.line(
           "passwords cannot be read over the API: set them with `user passwd NAME` for %s, then"
               .formatted(String.join(", ", copied.newUsers())));
-      output.line("`auth enable`; users that come with a certificate need none");
+      output.line("`auth enable`; users with a client certificate need no password");
     }
   }
 
   private void compareLeases(LeaseMirror leases, long at) throws CtlFailure, IOException {
     if (!source.scope().isEverything()) {
-      output.line("migrated %d leases, those of the keys".formatted(leases.count()));
+      output.line("migrated %d leases attached to the keys".formatted(leases.count()));
       return;
     }
     leases.sync(true, at, source);
@@ -328,6 +325,6 @@ final class Migration {
         "migrated %d leases%s"
             .formatted(
                 here.size() - missing,
-                missing == 0 ? "" : "; %d more were granted meanwhile".formatted(missing)));
+                missing == 0 ? "" : "; %d more were granted in the meantime".formatted(missing)));
   }
 }

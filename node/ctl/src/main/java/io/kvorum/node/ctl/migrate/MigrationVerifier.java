@@ -7,19 +7,20 @@ import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 
-/// Compares all pairs of two stores, each at a revision of its own.
+/// Compares source and target key by key, each at its own revision.
 final class MigrationVerifier {
 
-  /// How many differences are named.
+  /// How many differences are reported in detail.
   private static final int NAMED_MAX = 10;
 
-  /// What came out.
+  /// The result of a comparison.
   ///
-  /// @param digest SHA-256 over all that was compared in the source
+  /// @param digest the SHA-256 of the compared data in the source
   /// @param differences some of the keys that differ, with how
   record Result(long keys, long different, String digest, List<String> differences) {
     Result {
@@ -33,7 +34,7 @@ final class MigrationVerifier {
 
   private final boolean revisionsToo;
   private final ProgressReporter progress;
-  private final MessageDigest digest = Sha256.digest();
+  private final MessageDigest digest = sha256();
   private final List<String> named = new ArrayList<>();
   private long keys;
   private long different;
@@ -58,9 +59,17 @@ final class MigrationVerifier {
           compare(from, to);
         }
       }
-      progress.maybeSay(() -> "%d keys compared".formatted(keys));
+      progress.maybeReport(() -> "%d keys compared".formatted(keys));
     }
     return new Result(keys, different, HexFormat.of().formatHex(digest.digest()), named);
+  }
+
+  private static MessageDigest sha256() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
+    }
   }
 
   private void count(KeyValue pair) {
@@ -81,13 +90,16 @@ final class MigrationVerifier {
 
   private void compare(KeyValue from, KeyValue to) {
     if (!from.getValue().equals(to.getValue())) {
-      differs(from.getKey(), "another value");
+      differs(from.getKey(), "the value differs");
     } else if (from.getLease() != to.getLease()) {
-      differs(from.getKey(), "lease %016x is %016x".formatted(from.getLease(), to.getLease()));
+      differs(
+          from.getKey(),
+          "lease %016x in the source, %016x in the target"
+              .formatted(from.getLease(), to.getLease()));
     } else if (revisionsToo && !from.equals(to)) {
       differs(
           from.getKey(),
-          "created at %d, changed at %d, version %d; in the target %d, %d, %d"
+          "created at %d, modified at %d, version %d; in the target %d, %d, %d"
               .formatted(
                   from.getCreateRevision(),
                   from.getModRevision(),

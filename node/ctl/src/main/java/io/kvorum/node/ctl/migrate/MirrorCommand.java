@@ -19,34 +19,40 @@ import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/// make-mirror: writes the keys of this store to another one and then each change, without end.
+/// `make-mirror`: copies keys to another cluster and then replicates every change.
 public final class MirrorCommand {
 
   private static final int OPERATIONS = 128;
   private static final int BYTES = 1 << 20;
   private static final Duration TOTAL_EVERY = Duration.ofSeconds(30);
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
 
   public static final Subcommand MAKE_MIRROR =
-      new Subcommand(
-          "make-mirror",
-          "DESTINATION",
-          "copy keys to another store, and each change from then on",
-          "Prints every 30 seconds how many keys were written. Leases are left behind, and what the"
-              + " destination holds otherwise stays: `migrate` brings a whole store over.",
-          flags(),
-          MirrorCommand::run);
+      Subcommand.of(
+              "make-mirror DESTINATION",
+              "copy keys to another cluster and keep replicating changes",
+              MirrorCommand::run,
+              FlagSpec.text("prefix", "", "mirror only the keys with this prefix"),
+              FlagSpec.number("rev", "skip the initial copy and start at this revision"),
+              FlagSpec.number("max-txn-ops", OPERATIONS, "maximum operations per transaction"),
+              FlagSpec.text("dest-prefix", "", "replace --prefix with this in the destination"),
+              FlagSpec.toggle("no-dest-prefix", "strip --prefix from the keys in the destination"))
+          .withFlags(SecondClusterFlags.accessFlags("dest-", "the destination"))
+          .withDetails(
+              """
+              Prints the number of keys written every 30 seconds. Leases are not copied, and other
+              keys in the destination are kept. To move a whole cluster, use `migrate`.
+              """);
 
   private final RemoteStore source;
-  private final RemoteStore target;
+
   private final ByteString prefix;
   private final ByteString targetPrefix;
-  private final TxnBatch.Limits limits;
+  private final TxnBatch batch;
   private final AtomicLong total = new AtomicLong();
 
   private MirrorCommand(
@@ -56,30 +62,15 @@ public final class MirrorCommand {
       ByteString targetPrefix,
       TxnBatch.Limits limits) {
     this.source = source;
-    this.target = target;
+
     this.prefix = prefix;
     this.targetPrefix = targetPrefix;
-    this.limits = limits;
-  }
-
-  private static List<FlagSpec> flags() {
-    var flags =
-        new ArrayList<>(
-            List.of(
-                FlagSpec.text("prefix", "", "only keys that start so"),
-                FlagSpec.number("rev", "only changes from this revision on, without a copy before"),
-                FlagSpec.number("max-txn-ops", OPERATIONS, "operations in one transaction"),
-                FlagSpec.text("dest-prefix", "", "what stands for --prefix in the destination"),
-                FlagSpec.toggle("no-dest-prefix", "leave --prefix out in the destination")));
-    flags.addAll(SecondClusterFlags.accessFlags("dest-", "the destination"));
-    return flags;
+    this.batch = new TxnBatch(limits, target::commit);
   }
 
   private static void run(Invocation invocation) throws CtlFailure, IOException {
     FlagValues flags = invocation.flags();
-    if (invocation.arguments().size() != 1) {
-      throw CtlFailure.badArguments("make-mirror takes one destination argument");
-    }
+    invocation.requireArguments(1, "make-mirror takes one destination argument");
     String targetPrefix = flags.text("dest-prefix");
     if (flags.on("no-dest-prefix") && !targetPrefix.isEmpty()) {
       throw CtlFailure.badArguments(
@@ -105,17 +96,17 @@ public final class MirrorCommand {
     }
   }
 
-  /// Goes on until it fails or the process ends.
+  /// Runs until it fails or the process exits.
   private void mirror(long from, ConsoleOutput output) throws CtlFailure, IOException {
-    Thread telling = Thread.ofVirtual().start(() -> tell(output));
+    Thread reporter = Thread.ofVirtual().start(() -> printTotals(output));
     try {
       follow(from > 1 ? from : copy() + 1);
     } finally {
-      telling.interrupt();
+      reporter.interrupt();
     }
   }
 
-  private void tell(ConsoleOutput output) {
+  private void printTotals(ConsoleOutput output) {
     while (true) {
       LockSupport.parkNanos(TOTAL_EVERY.toNanos());
       if (Thread.currentThread().isInterrupted()) {
@@ -130,31 +121,30 @@ public final class MirrorCommand {
     }
   }
 
-  /// Copies what there is; the revision of that.
+  /// Copies the current keys and returns their revision.
   private long copy() throws CtlFailure, IOException {
     long revision = source.revision();
     var pages = new KeyPager(source, revision);
-    var batch = new TxnBatch(limits);
+
     for (KeyValue pair = pages.next(); pair != null; pair = pages.next()) {
-      add(batch, put(pair));
+      batch.add(put(pair));
     }
-    commit(batch);
+    batch.flush();
     return revision;
   }
 
   private void follow(long from) throws CtlFailure, IOException {
     try (var feed = new ChangeFeed(source, from)) {
       while (true) {
-        switch (feed.next(PATIENCE)) {
-          case ChangeFeed.News.Changes(_, var changes) -> {
-            var batch = new TxnBatch(limits);
+        switch (feed.next(POLL_TIMEOUT)) {
+          case ChangeFeed.Update.Changes(_, var changes) -> {
             for (Event change : changes) {
-              add(batch, operation(change));
+              batch.add(operation(change));
             }
-            commit(batch);
+            batch.flush();
           }
-          case ChangeFeed.News.Compacted _ -> throw CtlFailure.error(RpcErrors.COMPACTED);
-          case ChangeFeed.News.Progress _, ChangeFeed.News.Quiet _ -> {
+          case ChangeFeed.Update.Compacted _ -> throw CtlFailure.error(RpcErrors.COMPACTED);
+          case ChangeFeed.Update.Progress _, ChangeFeed.Update.Idle _ -> {
             // There is nothing to do until something changes.
           }
         }
@@ -175,18 +165,5 @@ public final class MirrorCommand {
 
   private ByteString targetKey(ByteString key) {
     return targetPrefix.concat(key.substring(prefix.size()));
-  }
-
-  private void add(TxnBatch batch, RequestOp operation) throws CtlFailure, IOException {
-    if (!batch.hasRoomFor(operation)) {
-      commit(batch);
-    }
-    batch.add(operation);
-  }
-
-  private void commit(TxnBatch batch) throws CtlFailure, IOException {
-    if (!batch.isEmpty()) {
-      var _ = target.commit(batch.take());
-    }
   }
 }

@@ -4,7 +4,7 @@ import io.kvorum.node.ctl.console.ConsoleOutput;
 import java.time.Duration;
 import java.util.function.Supplier;
 
-/// Says on standard error how far a long command is, at most once a second.
+/// Prints progress to standard error, at most once a second.
 final class ProgressReporter {
 
   private static final Duration PAUSE = Duration.ofSeconds(1);
@@ -16,17 +16,17 @@ final class ProgressReporter {
     this.errors = errors;
   }
 
-  /// A line that is shown in any case.
-  void say(String text) throws ConsoleOutput.Closed {
+  /// Always prints the line.
+  void report(String text) throws ConsoleOutput.Closed {
     errors.line(text);
     errors.flush();
     lastNanos = System.nanoTime();
   }
 
-  /// A line that is shown when none was for a while.
-  void maybeSay(Supplier<String> text) throws ConsoleOutput.Closed {
+  /// Prints the line unless another was printed in the last second.
+  void maybeReport(Supplier<String> text) throws ConsoleOutput.Closed {
     if (System.nanoTime() - lastNanos >= PAUSE.toNanos()) {
-      say(text.get());
+      report(text.get());
     }
   }
 }

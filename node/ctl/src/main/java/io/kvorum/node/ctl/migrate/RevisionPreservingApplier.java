@@ -6,7 +6,6 @@ import io.kvorum.node.ctl.client.RemoteStore;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.proto.etcd.Compare;
-import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
@@ -23,43 +22,41 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Brings changes over so that the revision numbers of both stores stay the same: one transaction
-/// for each revision, on a target that was restored from the source's own backup.
+/// Applies one transaction per source revision, so both clusters keep the same revision numbers.
+/// The target must have been restored from a snapshot of the source.
 ///
-/// Transactions are sent ahead of the answers, and a lost answer is asked for again; neither may
-/// change the order or make one twice. So each of them holds two guards, and does nothing (and uses
-/// no revision) unless both hold:
+/// Transactions are pipelined and retried, but must commit in order and only once. Each has two
+/// guards, and does nothing (using no revision) unless both hold:
 ///
-/// - its first key was last changed *before* the revision it makes, so it is not made twice,
-///   however late a lost copy of it arrives;
-/// - the first key of the revision before it is as that one left it, so it is not made early.
+/// - Its first key was last modified *before* the revision it creates. This rejects duplicates.
+/// - The first key of the previous revision is as that revision left it. This enforces the order.
 final class RevisionPreservingApplier implements ChangeApplier {
 
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
 
-  /// A revision under way.
+  /// A revision in flight.
   private record Step(long revision, TxnPipeline.Sent sent) {}
 
   private final RemoteStore target;
   private final LeaseMirror leases;
   private final int maxOperations;
-  private final TxnPipeline lane;
-  private final Deque<Step> underWay = new ArrayDeque<>();
+  private final TxnPipeline pipeline;
+  private final Deque<Step> inFlight = new ArrayDeque<>();
 
-  /// The last revision sent. Invariant: those under way are the ones up to it, without a gap.
+  /// The last revision sent. Invariant: the revisions in flight end here and have no gaps.
   private long last;
 
-  /// What holds in the target when that one is made.
+  /// The comparison that holds in the target once that revision is committed.
   private @Nullable Compare guard;
 
-  /// @param revision that of both stores now
+  /// @param revision the current revision of both clusters
   RevisionPreservingApplier(
       RemoteStore target, LeaseMirror leases, int maxOperations, Duration timeout, long revision) {
     this.target = target;
     this.leases = leases;
     this.maxOperations = maxOperations;
-    this.lane = new TxnPipeline(target, timeout);
+    this.pipeline = new TxnPipeline(target, timeout);
     this.last = revision;
   }
 
@@ -67,14 +64,14 @@ final class RevisionPreservingApplier implements ChangeApplier {
   public void apply(long revision, List<Event> changes) throws CtlFailure, IOException {
     if (revision != last + 1) {
       throw CtlFailure.error(
-          "the source goes from revision %d to %d: the numbers cannot be kept in step"
+          "the source skips from revision %d to %d, so revisions cannot be preserved"
               .formatted(last, revision));
     }
-    if (underWay.size() >= TxnPipeline.MAX) {
+    if (inFlight.size() >= TxnPipeline.MAX) {
       settle();
     }
     TxnRequest request = transaction(revision, changes);
-    underWay.add(new Step(revision, lane.start(request)));
+    inFlight.add(new Step(revision, pipeline.start(request)));
     last = revision;
     guard = follows(changes.getFirst());
   }
@@ -107,7 +104,7 @@ final class RevisionPreservingApplier implements ChangeApplier {
     return request.build();
   }
 
-  /// What is so when a change was the last of its key.
+  /// A comparison that holds while this change is the latest of its key.
   private static Compare follows(Event change) {
     var compare = Compare.newBuilder().setKey(change.getKv().getKey());
     return switch (change.getType()) {
@@ -123,27 +120,18 @@ final class RevisionPreservingApplier implements ChangeApplier {
   private List<RequestOp> operations(long revision, List<Event> changes)
       throws CtlFailure, IOException {
     if (changes.size() <= maxOperations) {
-      return changes.stream().map(RevisionPreservingApplier::operation).toList();
+      return changes.stream().map(TxnBatch::replay).toList();
     }
     List<RequestOp> operations = withRanges(changes);
     if (operations.size() > maxOperations) {
       throw CtlFailure.error(
-          ("revision %d of the source changes %d keys at once, more than a transaction of %d"
-                  + " operations can: start the target's members with a larger --max-txn-ops, and"
-                  + " give it here, too")
+          ("revision %d of the source changes %d keys, but a transaction is limited to %d operations: raise --max-txn-ops on the target's members and for this command")
               .formatted(revision, changes.size(), maxOperations));
     }
     return operations;
   }
 
-  private static RequestOp operation(Event change) {
-    return change.getType() == Event.EventType.DELETE
-        ? TxnBatch.delete(change.getKv().getKey())
-        : TxnBatch.put(change.getKv());
-  }
-
-  /// Deletions of keys that stand side by side in the target become one of a range: the source
-  /// deleted them so, or with their lease.
+  /// Merges deletions of adjacent keys into range deletions, to fit the operation limit.
   private List<RequestOp> withRanges(List<Event> changes) throws CtlFailure, IOException {
     flush();
     var operations = new ArrayList<RequestOp>();
@@ -171,7 +159,7 @@ final class RevisionPreservingApplier implements ChangeApplier {
     return operations;
   }
 
-  /// Adds the deletion of ascending keys, as few ranges as leave the keys between them alone.
+  /// Deletes ascending keys with as few ranges as possible, without touching other keys.
   private void addRanges(
       List<ByteString> run, NavigableSet<ByteString> written, List<RequestOp> into)
       throws CtlFailure, IOException {
@@ -202,35 +190,31 @@ final class RevisionPreservingApplier implements ChangeApplier {
       return;
     }
     KeySpan range = KeySpan.between(keys.getFirst(), keys.getLast());
-    into.add(
-        RequestOp.newBuilder()
-            .setRequestDeleteRange(
-                DeleteRangeRequest.newBuilder().setKey(range.start()).setRangeEnd(range.end()))
-            .build());
+    into.add(RequestOp.newBuilder().setRequestDeleteRange(range.delete()).build());
   }
 
   @Override
   public void flush() throws CtlFailure, IOException {
-    while (!underWay.isEmpty()) {
+    while (!inFlight.isEmpty()) {
       settle();
     }
   }
 
-  /// Waits for the oldest. When it was not made, or its answer was lost, everything under way is
-  /// settled one by one.
+  /// Waits for the oldest transaction. If it failed or its response was lost, all transactions in
+  /// flight are retried one by one.
   private void settle() throws CtlFailure, IOException {
-    Step oldest = underWay.element();
+    Step oldest = inFlight.element();
     TxnResponse answer = answer(oldest);
     if (answer != null && answer.getSucceeded()) {
       check(oldest.revision(), answer);
-      underWay.remove();
+      inFlight.remove();
       return;
     }
-    for (Step step : underWay) {
+    for (Step step : inFlight) {
       var _ = answer(step);
     }
-    while (!underWay.isEmpty()) {
-      repeat(underWay.remove());
+    while (!inFlight.isEmpty()) {
+      repeat(inFlight.remove());
     }
   }
 
@@ -241,7 +225,7 @@ final class RevisionPreservingApplier implements ChangeApplier {
       if (e.exitCode().equals(ExitStatus.INTERRUPTED)) {
         throw e;
       }
-      // Refused for what stands before it, perhaps; asked again it is told.
+      // An earlier transaction may be the cause. The retry reports a real error.
       return null;
     }
   }
@@ -255,7 +239,7 @@ final class RevisionPreservingApplier implements ChangeApplier {
       check(step.revision(), answer);
     } else if (target.revision() < step.revision()) {
       throw CtlFailure.error(
-          "the target is not what the source was at revision %d: seed it again from the source"
+          "the target differs from the source at revision %d: seed it again from the source"
               .formatted(step.revision() - 1));
     }
   }
@@ -263,7 +247,7 @@ final class RevisionPreservingApplier implements ChangeApplier {
   private static void check(long revision, TxnResponse answer) throws CtlFailure {
     if (answer.getHeader().getRevision() != revision) {
       throw CtlFailure.error(
-          ("revision %d of the source became %d of the target: somebody else writes to the target;"
+          ("revision %d of the source became %d of the target: another client writes to the target;"
                   + " seed it again from the source")
               .formatted(revision, answer.getHeader().getRevision()));
     }

@@ -9,40 +9,33 @@ import io.kvorum.node.ctl.flags.FlagValues;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The flags that name a second store beside the one of the global flags, each with a prefix.
+/// The flags for a second cluster, such as `--source-cacert` or `--dest-user`.
 final class SecondClusterFlags {
 
   private SecondClusterFlags() {}
 
-  /// The flags; `whose` says which store they are about.
+  /// The endpoint, TLS and user flags. `whose` names the cluster in their help.
   static List<FlagSpec> flags(String prefix, String whose) {
     var flags = new ArrayList<FlagSpec>();
     flags.add(
-        new FlagSpec(
-            prefix + "endpoints",
-            FlagSpec.NO_LETTER,
-            FlagSpec.Kind.LIST,
-            "",
-            "members of " + whose + ": host:port or URL"));
+        FlagSpec.list(prefix + "endpoints", "", "members of " + whose + ": host:port or URL"));
     flags.addAll(accessFlags(prefix, whose));
     return flags;
   }
 
-  /// How to get in, for a store that is named otherwise.
+  /// Only the TLS and user flags.
   static List<FlagSpec> accessFlags(String prefix, String whose) {
     return List.of(
         FlagSpec.text(
             prefix + "cacert", "", "verify " + whose + " with these CA certificates (PEM)"),
-        FlagSpec.text(prefix + "cert", "", "the certificate shown to " + whose + " (PEM)"),
-        FlagSpec.text(prefix + "key", "", "the key of that certificate (PEM)"),
-        new FlagSpec(
+        FlagSpec.text(prefix + "cert", "", "client certificate for " + whose + " (PEM)"),
+        FlagSpec.text(prefix + "key", "", "private key of that certificate (PEM)"),
+        FlagSpec.toggleOn(
             prefix + "insecure-transport",
-            FlagSpec.NO_LETTER,
-            FlagSpec.Kind.SWITCH,
-            "true",
-            "no TLS with " + whose + " unless an endpoint or a certificate asks for it"),
-        FlagSpec.toggle(prefix + "insecure-skip-tls-verify", "accept any certificate of " + whose),
-        FlagSpec.text(prefix + "user", "", "name[:password] at " + whose),
+            "use TLS with " + whose + " only for https endpoints or with TLS flags"),
+        FlagSpec.toggle(
+            prefix + "insecure-skip-tls-verify", "do not verify the certificate of " + whose),
+        FlagSpec.text(prefix + "user", "", "name[:password] for " + whose),
         FlagSpec.text(prefix + "password", "", "password of that user"));
   }
 
@@ -55,7 +48,7 @@ final class SecondClusterFlags {
     FlagValues flags = invocation.flags();
     return invocation
         .settings()
-        .toward(
+        .forCluster(
             endpoints,
             new CtlConfig.Tls(
                 flags.text(prefix + "cert"),

@@ -6,7 +6,6 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.node.ctl.client.RemoteStore;
 import io.kvorum.node.ctl.client.RpcErrors;
 import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
@@ -18,29 +17,28 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Transactions sent ahead without waiting for the answers of those before them, a bounded number.
+/// Sends a bounded number of transactions without waiting for their responses.
 final class TxnPipeline {
 
-  /// How many are under way at most: enough to keep a store's disk busy.
+  /// The maximum in flight: enough to keep the server's disk busy.
   static final int MAX = 32;
 
-  /// A transaction under way.
+  /// A transaction in flight.
   record Sent(TxnRequest request, ListenableFuture<TxnResponse> answer) {
 
-    /// Waits for the answer; null when it was lost, and nobody knows whether it was made.
+    /// Waits for the response. Returns null if the outcome is unknown.
     @Nullable TxnResponse await() throws CtlFailure {
       try {
         return answer.get();
       } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw CtlFailure.of(ExitStatus.INTERRUPTED, "interrupted");
+        throw CtlFailure.interrupted();
       } catch (ExecutionException e) {
         Status status =
             e.getCause() instanceof StatusRuntimeException refused
                 ? refused.getStatus()
                 : Status.fromThrowable(e);
         return switch (status.getCode()) {
-          // Asked again, the store says what else there is to say.
+          // The retry reports the error if it persists.
           case UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, UNAUTHENTICATED -> null;
           default -> throw CtlFailure.error(RpcErrors.text(status));
         };
@@ -57,7 +55,7 @@ final class TxnPipeline {
     this.timeout = timeout;
   }
 
-  /// Sends a transaction that may be made twice, and in any order among those under way.
+  /// Sends an idempotent transaction that may be reordered with the others in flight.
   void send(TxnRequest request) throws CtlFailure, IOException {
     if (sent.size() >= MAX) {
       settle(sent.remove());
@@ -73,7 +71,7 @@ final class TxnPipeline {
             .txn(request));
   }
 
-  /// Waits until all are made.
+  /// Waits until all transactions are committed.
   void drain() throws CtlFailure, IOException {
     while (!sent.isEmpty()) {
       settle(sent.remove());

@@ -19,9 +19,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.util.Set;
 
-/// A backup on its way to the disk: it has its name only once it is whole, its hash is right and it
-/// would survive a loss of power. What does not get that far is removed. It holds all keys and the
-/// hashes of passwords, so it is its owner's alone.
+/// Writes a snapshot to a temporary file, and renames it once it is complete, verified and synced.
+/// Only the owner can read it, because it contains all keys and password hashes.
 final class BackupWriter implements AutoCloseable {
 
   private static final FileAttribute<Set<PosixFilePermission>> PRIVATE =
@@ -38,7 +37,7 @@ final class BackupWriter implements AutoCloseable {
     this.file = file;
     part = file.resolveSibling(file.getFileName() + ".part");
     try {
-      // One that was left behind may have another mode.
+      // A leftover file may have other permissions.
       Files.deleteIfExists(part);
       channel =
           FileChannel.open(
@@ -50,7 +49,7 @@ final class BackupWriter implements AutoCloseable {
     }
   }
 
-  /// Writes a piece. The last bytes of all may be the hash, so they wait for more.
+  /// Writes a chunk. The last bytes may be the hash, so they are not digested until more arrive.
   void write(ByteString piece) throws IOException {
     int before = (int) Math.min(bytes, tail.length);
     byte[] all = new byte[before + piece.size()];

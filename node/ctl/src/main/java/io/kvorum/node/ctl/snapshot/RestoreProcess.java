@@ -9,36 +9,33 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The member's program in its role of restoring backups: only it writes data directories.
+/// Runs the server's `restore-snapshot`, because only the server knows the data directory's layout.
 public final class RestoreProcess {
 
-  /// What the new member is to be.
+  /// The flags that describe the new member.
   public static final List<FlagSpec> MEMBER_FLAGS =
       List.of(
           FlagSpec.text("name", "default", "the member's name"),
-          FlagSpec.text("data-dir", "", "the directory to write; NAME.etcd when it is not set"),
-          FlagSpec.text("wal-dir", "", "the log directory; inside the data directory when not set"),
+          FlagSpec.text("data-dir", "", "the data directory to create (default NAME.etcd)"),
+          FlagSpec.text("wal-dir", "", "the log directory (default: inside --data-dir)"),
           FlagSpec.text(
-              "initial-cluster", "default=http://localhost:2380", "NAME=URL of all members"),
+              "initial-cluster", "default=http://localhost:2380", "NAME=PEER_URL of every member"),
           FlagSpec.text(
-              "initial-cluster-token", "etcd-cluster", "sets the new cluster's ids apart"),
+              "initial-cluster-token", "etcd-cluster", "token that makes the new IDs unique"),
           FlagSpec.text(
-              "initial-advertise-peer-urls", "http://localhost:2380", "this member's URLs"));
-
-  static final FlagSpec LEASE_GRACE =
-      FlagSpec.number("lease-grace", "let no lease end before so many seconds have passed");
+              "initial-advertise-peer-urls", "http://localhost:2380", "this member's peer URLs"));
 
   private RestoreProcess() {}
 
-  /// Runs it with those of the flags that were given.
+  /// Runs the restore, passing on those of `flags` that are set.
   ///
-  /// @param more words beside them
+  /// @param more additional arguments
   public static void run(Invocation invocation, List<FlagSpec> flags, String file, String... more)
       throws CtlFailure, IOException {
     String root = System.getProperty("kvorum.root", "");
     if (root.isEmpty()) {
       throw CtlFailure.error(
-          "the member's program is not known here: run it with restore-snapshot and these flags");
+          "cannot find the server program: run `kvorum node restore-snapshot` with the same flags");
     }
     var words = new ArrayList<String>(member(root));
     words.add("restore-snapshot");
@@ -54,7 +51,7 @@ public final class RestoreProcess {
     }
   }
 
-  /// The words that start a member. An image has no launcher, but a file of the JVM's arguments.
+  /// The command that starts the server. An image has a JVM argument file instead of the launcher.
   private static List<String> member(String root) {
     Path arguments = Path.of(root, "node.args");
     return Files.exists(arguments)

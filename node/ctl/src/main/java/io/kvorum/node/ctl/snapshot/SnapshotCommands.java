@@ -7,7 +7,6 @@ import io.kvorum.node.backup.etcd.BackupFile;
 import io.kvorum.node.backup.etcd.BackupHash;
 import io.kvorum.node.backup.etcd.DamagedBackupException;
 import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.client.ClientEndpoint;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.console.CtlFailure;
@@ -17,108 +16,89 @@ import io.kvorum.node.ctl.format.Printout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/// snapshot save, status and restore: backups in etcd's format, ours or etcd's own.
+/// `snapshot save`, `status`, `restore`, and `hashkv`. The files are in etcd's format.
 public final class SnapshotCommands {
 
-  public static final Subcommand SAVE =
-      new Subcommand(
-          "snapshot save",
-          "FILE",
-          "save the state of one member as a file that etcd's tools and ours restore",
-          "Takes as long as it takes, unless --command-timeout is given.",
-          List.of(),
-          SnapshotCommands::save);
+  private static final List<FlagSpec> RESTORE_FLAGS =
+      Stream.concat(
+              RestoreProcess.MEMBER_FLAGS.stream(),
+              Stream.of(
+                  FlagSpec.toggle(
+                      "skip-hash-check",
+                      "accept a file without a hash, such as one from a data directory"),
+                  FlagSpec.number(
+                      "bump-revision", "increase the revision by this amount after the restore"),
+                  FlagSpec.toggle(
+                      "mark-compacted", "with --bump-revision: mark older revisions compacted"),
+                  FlagSpec.number(
+                      "lease-grace", "seconds after the start during which no lease expires")))
+          .toList();
 
-  public static final Subcommand STATUS =
-      new Subcommand(
-          "snapshot status",
-          "FILE",
-          "check a saved file and print its hash, revision, keys and size",
-          "",
-          List.of(),
-          SnapshotCommands::status);
-
-  public static final Subcommand HASH =
-      new Subcommand(
-          "hashkv",
-          "FILE",
-          "print the hash that a member with the content of a saved file gives",
-          "Equal to that of `endpoint hashkv --rev` at the same revision and compact revision.",
-          List.of(FlagSpec.number("rev", "hash up to this revision; 0 is the newest")),
-          SnapshotCommands::hash);
-
-  private static final List<FlagSpec> RESTORE_FLAGS = restoreFlags();
-
-  public static final Subcommand RESTORE =
-      new Subcommand(
-          "snapshot restore",
-          "FILE",
-          "write the data directory of a member of a new cluster from a saved file",
-          "Keys, their history and leases come back as they were. Every member restores the same file.",
-          RESTORE_FLAGS,
-          SnapshotCommands::restore);
+  public static final List<Subcommand> ALL =
+      List.of(
+          Subcommand.of(
+                  "snapshot save FILE",
+                  "save a snapshot of one member in etcd's file format",
+                  SnapshotCommands::save)
+              .withDetails("There is no time limit unless --command-timeout is set."),
+          Subcommand.of(
+              "snapshot status FILE",
+              "verify a snapshot and show its hash, revision, key count and size",
+              SnapshotCommands::status),
+          Subcommand.of(
+                  "hashkv FILE",
+                  "show the hash of a snapshot's key-value history",
+                  SnapshotCommands::hash,
+                  FlagSpec.number("rev", "hash up to this revision; 0 means the latest"))
+              .withDetails(
+                  "It equals `endpoint hashkv --rev` at the same revision and compact revision."),
+          Subcommand.of(
+                  "snapshot restore FILE",
+                  "create a new member's data directory from a snapshot",
+                  SnapshotCommands::restore)
+              .withFlags(RESTORE_FLAGS)
+              .withDetails(
+                  "Restores keys, history and leases. Restore the same file for every member."));
 
   private SnapshotCommands() {}
 
-  private static List<FlagSpec> restoreFlags() {
-    var flags = new ArrayList<>(RestoreProcess.MEMBER_FLAGS);
-    flags.addAll(
-        List.of(
-            FlagSpec.toggle("skip-hash-check", "restore a file copied from a data directory"),
-            FlagSpec.number("bump-revision", "skip so many revisions, so that none is seen twice"),
-            FlagSpec.toggle("mark-compacted", "with --bump-revision: end watches of before"),
-            RestoreProcess.LEASE_GRACE));
-    return flags;
-  }
-
   private static void save(Invocation invocation) throws CtlFailure, IOException {
-    if (invocation.arguments().size() != 1) {
-      throw CtlFailure.badArguments("snapshot save expects one argument");
-    }
+    invocation.requireArguments(1, "snapshot save expects one argument");
     Client client = invocation.client();
     if (client.endpoints().size() != 1) {
       throw CtlFailure.of(
           ExitStatus.INTERRUPTED,
-          "snapshot must be requested to one selected node, not multiple ["
-              + client.endpoints().stream()
-                  .map(ClientEndpoint::text)
-                  .collect(Collectors.joining(" "))
-              + "]");
+          "snapshot must be requested to one selected node, not multiple "
+              + client.describeEndpoints());
     }
     String file = invocation.argument(0);
     boolean bounded = invocation.flags().isSet("command-timeout");
-    var _ =
-        SnapshotDownload.save(
-            client, Path.of(file), bounded ? invocation.settings().commandTimeout().toNanos() : 0);
-    invocation.console().output().line("Snapshot saved at " + file);
+    SnapshotDownload.save(
+        client, Path.of(file), bounded ? invocation.settings().commandTimeout().toNanos() : 0);
+    invocation.println("Snapshot saved at " + file);
   }
 
   private static void status(Invocation invocation) throws CtlFailure, IOException {
-    if (invocation.arguments().size() != 1) {
-      throw CtlFailure.badArguments("snapshot status requires exactly one argument");
-    }
+    invocation.requireArguments(1, "snapshot status requires exactly one argument");
     read(invocation, SnapshotCommands::summary);
   }
 
   private static void hash(Invocation invocation) throws CtlFailure, IOException {
-    if (invocation.arguments().size() != 1) {
-      throw CtlFailure.badArguments("hashkv requires exactly one argument");
-    }
+    invocation.requireArguments(1, "hashkv requires exactly one argument");
     long revision = invocation.flags().number("rev");
     read(invocation, file -> hashUpTo(file, revision));
   }
 
-  /// What is to be known of a saved file.
+  /// Computes a result from a snapshot file.
   @FunctionalInterface
-  private interface Question {
-    Printout about(BoltFile file) throws CtlFailure;
+  private interface Inspection {
+    Printout of(BoltFile file) throws CtlFailure;
   }
 
-  private static void read(Invocation invocation, Question question)
+  private static void read(Invocation invocation, Inspection inspection)
       throws CtlFailure, IOException {
     String name = invocation.argument(0);
     Path path = Path.of(name);
@@ -129,7 +109,7 @@ public final class SnapshotCommands {
       if (file.hasHash()) {
         file.requireHash();
       }
-      invocation.print(question.about(BoltFile.open(file)));
+      invocation.print(inspection.of(BoltFile.open(file)));
     } catch (DamagedBackupException e) {
       throw CtlFailure.error(String.valueOf(e.getMessage()));
     } catch (DamagedBoltException e) {
@@ -157,9 +137,7 @@ public final class SnapshotCommands {
   }
 
   private static void restore(Invocation invocation) throws CtlFailure, IOException {
-    if (invocation.arguments().size() != 1) {
-      throw CtlFailure.badArguments("snapshot restore requires exactly one argument");
-    }
+    invocation.requireArguments(1, "snapshot restore requires exactly one argument");
     RestoreProcess.run(invocation, RESTORE_FLAGS, invocation.argument(0));
   }
 }

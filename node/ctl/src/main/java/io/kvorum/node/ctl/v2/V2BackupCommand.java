@@ -15,15 +15,14 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A copy of a stopped member's data directory, to be started in its place.
+/// `backup` of API v2: copies a stopped member's data directory.
 ///
-/// It stays that member: two of it, or one of it behind what it has promised since, would break the
-/// cluster's promises. So a member that runs is refused.
+/// The copy keeps the member's ID. Running both, or running a stale copy, would violate Raft's
+/// guarantees, so a running member is refused.
 final class V2BackupCommand {
 
   private static final String MEMBER = "member";
@@ -33,17 +32,15 @@ final class V2BackupCommand {
       PosixFilePermissions.fromString("rwx------");
 
   static final V2Subcommand BACKUP =
-      new V2Subcommand(
+      V2Subcommand.of(
           "backup",
-          "",
           "copy a stopped member's data directory",
-          List.of(
-              FlagSpec.text("data-dir", "", "the member's data directory"),
-              FlagSpec.text("wal-dir", "", "its log, if that is elsewhere"),
-              FlagSpec.text("backup-dir", "", "where the copy goes"),
-              FlagSpec.text("backup-wal-dir", "", "where the copy of the log goes, if elsewhere"),
-              FlagSpec.toggle("with-v3", "no effect: all data is copied")),
-          V2BackupCommand::run);
+          V2BackupCommand::run,
+          FlagSpec.text("data-dir", "", "the member's data directory"),
+          FlagSpec.text("wal-dir", "", "the member's log directory, if separate"),
+          FlagSpec.text("backup-dir", "", "destination of the copy"),
+          FlagSpec.text("backup-wal-dir", "", "destination of the log, if separate"),
+          FlagSpec.toggle("with-v3", "no effect: all data is copied"));
 
   private V2BackupCommand() {}
 
@@ -57,7 +54,7 @@ final class V2BackupCommand {
     Path log = elsewhere(flags.text("wal-dir"), member.resolve(LOG));
     Path logCopy = elsewhere(flags.text("backup-wal-dir"), copy.resolve(LOG));
     if (!Files.exists(member.resolve("IDENTITY"))) {
-      throw CtlFailure.error("no member's data in " + flags.text("data-dir"));
+      throw CtlFailure.error("no member data found in " + flags.text("data-dir"));
     }
     refuseUsed(copy);
     refuseUsed(logCopy);
@@ -69,7 +66,7 @@ final class V2BackupCommand {
         throw CtlFailure.error(
             "the member in "
                 + flags.text("data-dir")
-                + " runs; stop it first, or use snapshot save of API v3");
+                + " is running; stop it first, or use `snapshot save` of API v3");
       }
       copy(member, copy, log);
       copy(log, logCopy, member);
@@ -82,7 +79,7 @@ final class V2BackupCommand {
                 + member
                 + " to "
                 + copy
-                + "; start one of the two alone, and the copy only if the other has not run since");
+                + "; never run both, and start the copy only if the original has not run since");
   }
 
   private static Path elsewhere(String named, Path usual) {
@@ -99,7 +96,7 @@ final class V2BackupCommand {
     }
   }
 
-  /// Copies all below a folder but for what has a copy of its own, and for locks.
+  /// Copies a directory tree, except `apart` and lock files.
   private static void copy(Path from, Path to, Path apart) throws IOException {
     Files.createDirectories(to, PosixFilePermissions.asFileAttribute(PRIVATE));
     Files.walkFileTree(

@@ -28,19 +28,32 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// Requests of API v2, to one endpoint after the other.
+/// An HTTP client for API v2 that fails over between endpoints.
 ///
-/// A *read* goes on to the next endpoint when one fails; a *write* only when no connection came
-/// about, because nobody knows what an unanswered write did.
+/// A *read* is retried at the next endpoint after any failure. A *write* is retried only if no
+/// connection was made, because the outcome of an unanswered write is unknown.
 final class V2Client implements AutoCloseable {
 
   private static final int SERVER_ERRORS = 500;
 
-  /// How a request is addressed and what it carries; `form` is empty where there is no body.
-  record Request(String method, String path, Map<String, String> query, Map<String, String> form) {
+  /// An HTTP request. Its body is `json` or `form`; both are empty if it has none.
+  record Request(
+      String method,
+      String path,
+      Map<String, String> query,
+      Map<String, String> form,
+      String json) {
 
     static Request get(String path) {
-      return new Request("GET", path, Map.of(), Map.of());
+      return json("GET", path, "");
+    }
+
+    static Request json(String method, String path, String json) {
+      return new Request(method, path, Map.of(), Map.of(), json);
+    }
+
+    static Request key(String method, String key, Map<String, String> query) {
+      return new Request(method, keyPath(key), query, Map.of(), "");
     }
 
     private boolean repeatable() {
@@ -69,12 +82,12 @@ final class V2Client implements AutoCloseable {
     this.http = builder.build();
   }
 
-  /// Asks the endpoints as they were given.
+  /// A client for exactly the configured endpoints.
   static V2Client unsynchronized(V2CtlConfig settings, Console console) throws CtlFailure {
     return new V2Client(settings, console);
   }
 
-  /// Asks the endpoints that the cluster publishes, unless `--no-sync` is set.
+  /// A client for the cluster's advertised client URLs, unless `--no-sync` is set.
   static V2Client open(V2CtlConfig settings, Console console)
       throws CtlFailure, ConsoleOutput.Closed {
     var client = new V2Client(settings, console);
@@ -93,7 +106,7 @@ final class V2Client implements AutoCloseable {
     if (published.isEmpty()) {
       throw CtlFailure.of(
           ExitStatus.BAD_FEATURE,
-          "the cluster publishes no client URLs; --no-sync asks the given endpoints alone");
+          "the cluster advertises no client URLs; pass --no-sync to use only --endpoints");
     }
     endpoints = published;
     debug("got endpoints(" + String.join(",", endpoints) + ") after sync");
@@ -115,12 +128,12 @@ final class V2Client implements AutoCloseable {
     return members;
   }
 
-  /// A request about a key, within the time of the command.
+  /// Sends a key request within the total timeout.
   V2KeyResponse key(Request request) throws CtlFailure, ConsoleOutput.Closed {
     return event(send(request, true));
   }
 
-  /// Waits for a change, as long as that takes; an answer without one is asked for again.
+  /// Waits for a change without a timeout. An empty response repeats the request.
   V2KeyResponse await(Request request) throws CtlFailure, ConsoleOutput.Closed {
     while (true) {
       HttpResponse<String> response = send(request, false);
@@ -138,7 +151,7 @@ final class V2Client implements AutoCloseable {
     throw CtlFailure.of(ExitStatus.BAD_FEATURE, refusal(response));
   }
 
-  /// Why the store refused: `100: Key not found (/a) [7]`, or the sentence it said.
+  /// The server's error: `100: Key not found (/a) [7]`, or its message.
   static String refusal(HttpResponse<String> response) throws CtlFailure {
     JsonObject json = json(response);
     if (json.has("errorCode")) {
@@ -160,41 +173,40 @@ final class V2Client implements AutoCloseable {
     } catch (JsonParseException | IllegalStateException e) {
       throw CtlFailure.of(
           ExitStatus.BAD_FEATURE,
-          "%s answers %d without JSON: no API v2 is served there (members do with --enable-v2)"
+          "%s returned %d without JSON: API v2 is not enabled (start the member with --enable-v2)"
               .formatted(response.uri(), response.statusCode()));
     }
   }
 
-  /// Sends it to the first endpoint that takes it; with a `bounded` one the command's time counts.
+  /// Sends a request with failover. If `bounded`, the total timeout applies.
   HttpResponse<String> send(Request request, boolean bounded)
       throws CtlFailure, ConsoleOutput.Closed {
-    var troubles = new ArrayList<String>();
+    var failures = new ArrayList<String>();
     for (String endpoint : endpoints) {
       try {
         HttpResponse<String> response = exchange(endpoint, request, bounded);
         if (response.statusCode() < SERVER_ERRORS || !request.repeatable()) {
           return response;
         }
-        troubles.add(
-            endpoint + " answers " + response.statusCode() + " " + response.body().strip());
+        failures.add(
+            endpoint + " returned " + response.statusCode() + " " + response.body().strip());
       } catch (HttpConnectTimeoutException | ConnectException e) {
-        troubles.add(endpoint + ": no connection" + why(e));
+        failures.add(endpoint + ": no connection" + why(e));
       } catch (HttpTimeoutException e) {
         throw CtlFailure.of(
-            ExitStatus.BAD_CONNECTION, endpoint + " has not answered: context deadline exceeded");
+            ExitStatus.BAD_CONNECTION, endpoint + " did not respond: context deadline exceeded");
       } catch (IOException e) {
-        troubles.add(endpoint + ": " + e.getMessage());
+        failures.add(endpoint + ": " + e.getMessage());
         if (!request.repeatable()) {
           break;
         }
       } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw CtlFailure.of(ExitStatus.INTERRUPTED, "interrupted");
+        throw CtlFailure.interrupted();
       }
     }
     throw CtlFailure.of(
         ExitStatus.BAD_CONNECTION,
-        "client: etcd cluster is unavailable or misconfigured; " + String.join("; ", troubles));
+        "client: etcd cluster is unavailable or misconfigured; " + String.join("; ", failures));
   }
 
   private static String why(IOException e) {
@@ -207,13 +219,16 @@ final class V2Client implements AutoCloseable {
     if (!request.query().isEmpty()) {
       url += "?" + encoded(request.query());
     }
-    String body = encoded(request.form());
+    boolean json = !request.json().isEmpty();
+    String body = json ? request.json() : encoded(request.form());
+    String data = json ? " -d '" + body + "'" : " -d \"" + body + "\"";
     debug(
         "cURL Command: curl -X %s %s%s"
-            .formatted(request.method(), url, body.isEmpty() ? "" : " -d \"" + body + "\""));
+            .formatted(request.method(), url, body.isEmpty() ? "" : data));
     var builder = HttpRequest.newBuilder(Hosts.dialable(URI.create(url)));
     if (!body.isEmpty()) {
-      builder.header("Content-Type", "application/x-www-form-urlencoded");
+      builder.header(
+          "Content-Type", json ? "application/json" : "application/x-www-form-urlencoded");
     }
     return exchange(
         builder.method(
@@ -236,33 +251,7 @@ final class V2Client implements AutoCloseable {
     return http.send(builder.build(), BodyHandlers.ofString());
   }
 
-  /// A request with a JSON body, to the first endpoint that can be reached.
-  HttpResponse<String> sendJson(String method, String path, String json)
-      throws CtlFailure, ConsoleOutput.Closed {
-    IOException last = new IOException("no endpoint");
-    for (String endpoint : endpoints) {
-      debug("cURL Command: curl -X %s %s%s -d '%s'".formatted(method, endpoint, path, json));
-      try {
-        return exchange(
-            HttpRequest.newBuilder(Hosts.dialable(URI.create(endpoint + path)))
-                .header("Content-Type", "application/json")
-                .method(method, BodyPublishers.ofString(json)),
-            true);
-      } catch (HttpConnectTimeoutException | ConnectException e) {
-        last = e;
-      } catch (IOException e) {
-        throw CtlFailure.of(ExitStatus.BAD_CONNECTION, endpoint + ": " + e.getMessage());
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw CtlFailure.of(ExitStatus.INTERRUPTED, "interrupted");
-      }
-    }
-    throw CtlFailure.of(
-        ExitStatus.BAD_CONNECTION,
-        "client: etcd cluster is unavailable or misconfigured; no connection" + why(last));
-  }
-
-  /// What a member says of its health.
+  /// Gets a member's `/health` page.
   HttpResponse<String> health(String clientUrl) throws IOException, InterruptedException {
     return exchange(
         HttpRequest.newBuilder(Hosts.dialable(URI.create(V2CtlConfig.url(clientUrl) + "/health"))),

@@ -1,5 +1,6 @@
 package io.kvorum.node.ctl.v2;
 
+import io.kvorum.node.ctl.command.Help;
 import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
@@ -15,11 +16,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The client of API v2: what `ETCDCTL_API=2` turns this program into.
+/// Parses and runs a command line when `ETCDCTL_API=2` is set.
 ///
-/// Flags stand where etcdctl's users of that time write them: those of the program before the
-/// command, those of a command behind its words and before its arguments; `--` ends them. So an
-/// argument may begin with a dash.
+/// As in etcdctl v2, global flags precede the command and a command's flags precede its arguments.
+/// `--` ends the flags.
 public final class V2Ctl {
 
   private static final int WIDTH = 34;
@@ -86,7 +86,7 @@ public final class V2Ctl {
                 V2CtlConfig.of(globals, console), flags, new ArrayList<>(rest), console));
   }
 
-  /// Takes the words of the command; `help` before them asks for help.
+  /// Consumes the command's name. A leading `help` gives an empty path.
   private static String path(Deque<String> rest) {
     String path = "";
     while (!rest.isEmpty() && leads(join(path, rest.getFirst()))) {
@@ -114,8 +114,7 @@ public final class V2Ctl {
     }
     if (USERS.contains(path)) {
       throw CtlFailure.error(
-          "API v2 has no users of its own here; those of API v3 hold for it: use ETCDCTL_API=3 "
-              + path);
+          "API v2 shares the users and roles of API v3: use ETCDCTL_API=3 " + path);
     }
     throw CtlFailure.of(
         ExitStatus.INVALID_INPUT,
@@ -132,7 +131,7 @@ public final class V2Ctl {
         .toList();
   }
 
-  /// Takes flags from the front, up to the first word that is none.
+  /// Consumes flags up to the first word that is not one.
   private static FlagValues flags(List<FlagSpec> known, Deque<String> rest) throws CtlFailure {
     var all = new ArrayList<>(known);
     all.add(HELP);
@@ -174,18 +173,18 @@ public final class V2Ctl {
 
   private static String overview() {
     var text = new StringBuilder();
-    text.append("The client of API v2 (ETCDCTL_API=2) of a store cluster.\n\n");
-    text.append("Usage: kvorum ctl [flags] <command> [flags of the command] [arguments]\n\n");
+    text.append("Command-line client for API v2 (ETCDCTL_API=2).\n\n");
+    text.append("Usage: kvorum ctl [global flags] <command> [flags] [arguments]\n\n");
     for (V2Subcommand command : COMMANDS) {
       appendRow(text, (command.path() + " " + command.arguments()).strip(), command.summary());
     }
-    text.append("\nFlags, before the command (environment: ETCDCTL_ENDPOINTS and so on)\n");
+    text.append("\nGlobal flags (also read from the environment, such as ETCDCTL_ENDPOINTS)\n");
     V2CtlConfig.FLAGS.forEach(flag -> appendRow(text, flag.synopsis(), flag.help()));
     text.append(
         """
 
-        Exit codes: 0 done, 1 bad arguments, 2 no connection, 3 no such command, 4 refused by the
-        store, 5 the cluster is not well. 'kvorum ctl <command> --help' tells more about a command.
+        Exit codes: 0 success, 1 bad arguments, 2 no connection, 3 unknown command, 4 server error,
+        5 unhealthy cluster. Run 'kvorum ctl <command> --help' for details of a command.
         """);
     return text.toString();
   }
@@ -196,14 +195,13 @@ public final class V2Ctl {
     text.append("Usage: kvorum ctl ").append(command.path()).append(" [flags] ");
     text.append(command.arguments()).append('\n');
     if (!command.flags().isEmpty()) {
-      text.append("\nFlags, before the arguments\n");
+      text.append("\nFlags (must precede the arguments)\n");
       command.flags().forEach(flag -> appendRow(text, flag.synopsis(), flag.help()));
     }
     return text.toString();
   }
 
   private static void appendRow(StringBuilder text, String left, String right) {
-    text.append("  ").append(left).append(" ".repeat(Math.max(2, WIDTH - left.length())));
-    text.append(right).append('\n');
+    text.append("  ").append(Help.column(left, WIDTH)).append(right).append('\n');
   }
 }

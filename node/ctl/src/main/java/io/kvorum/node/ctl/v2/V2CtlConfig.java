@@ -11,9 +11,8 @@ import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 
-/// What holds for every command of API v2.
+/// The global flags of API v2.
 record V2CtlConfig(
     List<String> endpoints,
     boolean sync,
@@ -24,34 +23,34 @@ record V2CtlConfig(
     CtlConfig.Tls tls,
     CtlConfig.Credentials credentials) {
 
-  private static final String PREFIX = "ETCDCTL_";
   private static final String DEFAULT_ENDPOINTS = "http://127.0.0.1:2379,http://127.0.0.1:4001";
   private static final List<String> FORMATS = List.of("simple", "extended", "json");
 
-  /// Flags that name endpoints, the first that is set counts; the later ones are of old.
+  /// The flags for endpoints, by precedence. All but the first are deprecated.
   private static final List<String> ENDPOINT_FLAGS = List.of("endpoints", "endpoint", "peers");
 
-  /// The flags of every command; they stand before it.
+  /// The global flags, which precede the command.
   static final List<FlagSpec> FLAGS =
       List.of(
           FlagSpec.toggle("debug", "show each request as a curl command on stderr"),
-          FlagSpec.toggle("no-sync", "ask the endpoints as given, not those the cluster publishes"),
+          FlagSpec.toggle("no-sync", "use --endpoints, not the cluster's client URLs"),
           FlagSpec.text("output", "simple", "output format: simple, extended or json")
               .withLetter('o'),
-          FlagSpec.text("endpoints", "", "members to ask (default " + DEFAULT_ENDPOINTS + ")"),
-          FlagSpec.text("endpoint", "", "old name of --endpoints"),
-          FlagSpec.text("peers", "", "old name of --endpoints").withLetter('C'),
+          FlagSpec.text(
+              "endpoints", "", "members to connect to (default " + DEFAULT_ENDPOINTS + ")"),
+          FlagSpec.text("endpoint", "", "deprecated name of --endpoints"),
+          FlagSpec.text("peers", "", "deprecated name of --endpoints").withLetter('C'),
           FlagSpec.text("discovery-srv", "", "domain whose SRV records list the members")
               .withLetter('D'),
-          FlagSpec.text("discovery-srv-name", "", "suffix of the names of these records"),
-          FlagSpec.toggle("insecure-discovery", "also take members that DNS lists without TLS"),
+          FlagSpec.text("discovery-srv-name", "", "suffix of the SRV service name"),
+          FlagSpec.toggle("insecure-discovery", "also accept SRV records of members without TLS"),
           FlagSpec.text("cert-file", "", "the client's certificate (PEM)"),
           FlagSpec.text("key-file", "", "the client's private key (PEM)"),
           FlagSpec.text("ca-file", "", "verify servers with this bundle of CA certificates (PEM)"),
-          FlagSpec.text("username", "", "name[:password]; asks for the password when it is missing")
+          FlagSpec.text("username", "", "name[:password]; prompts if there is no password")
               .withLetter('u'),
-          FlagSpec.duration("timeout", "2s", "how long one attempt to connect may take"),
-          FlagSpec.duration("total-timeout", "5s", "how long a command may take, watches apart"));
+          FlagSpec.duration("timeout", "2s", "timeout of one connection attempt"),
+          FlagSpec.duration("total-timeout", "5s", "timeout of a command, except watches"));
 
   V2CtlConfig {
     endpoints = List.copyOf(endpoints);
@@ -59,7 +58,7 @@ record V2CtlConfig(
 
   static V2CtlConfig of(FlagValues flags, Console console) throws CtlFailure, ConsoleOutput.Closed {
     for (FlagSpec flag : FLAGS) {
-      String variable = PREFIX + flag.name().replace('-', '_').toUpperCase(Locale.ROOT);
+      String variable = flag.variable();
       String value = console.environment().getOrDefault(variable, "");
       if (!value.isEmpty() && !flags.isSet(flag.name())) {
         flags.set(flag, value, "environment variable " + variable);
@@ -105,7 +104,7 @@ record V2CtlConfig(
     for (String endpoint : endpoints) {
       if (ClientEndpoint.parse(endpoint).isUnix()) {
         throw CtlFailure.badArguments(
-            "%s: API v2 is not spoken on unix sockets here: use http://host:port"
+            "%s: the API v2 client does not support unix sockets; use http://host:port"
                 .formatted(endpoint));
       }
     }

@@ -12,22 +12,19 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Whether each member, and so the cluster, is well.
+/// `cluster-health` of API v2.
 final class V2HealthCommand {
 
   private static final long PAUSE_SECONDS = 10;
 
-  /// The cluster is not well.
   private static final ExitStatus UNHEALTHY = ExitStatus.INTERRUPTED;
 
   static final V2Subcommand CLUSTER_HEALTH =
-      new V2Subcommand(
+      V2Subcommand.of(
           "cluster-health",
-          "",
-          "ask each member how it is",
-          List.of(
-              FlagSpec.toggle("forever", "again every 10 seconds until Ctrl-C").withLetter('f')),
-          V2HealthCommand::run);
+          "check the health of each member",
+          V2HealthCommand::run,
+          FlagSpec.toggle("forever", "repeat every 10 seconds until Ctrl-C").withLetter('f'));
 
   private V2HealthCommand() {}
 
@@ -89,8 +86,7 @@ final class V2HealthCommand {
             "failed to check the health of member %s on %s: %s"
                 .formatted(member.id(), url, e.getMessage()));
       } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw CtlFailure.of(ExitStatus.INTERRUPTED, "interrupted");
+        throw CtlFailure.interrupted();
       }
     }
     output.line(
@@ -99,7 +95,7 @@ final class V2HealthCommand {
     return false;
   }
 
-  /// `{"health":"true"}`, and of members long ago `{"health":true}`.
+  /// Accepts `{"health":"true"}`, and `{"health":true}` of old etcd releases.
   private static boolean saysHealthy(String body) {
     JsonElement health = JsonParser.parseString(body).getAsJsonObject().get("health");
     return health != null && health.isJsonPrimitive() && health.getAsString().equals("true");

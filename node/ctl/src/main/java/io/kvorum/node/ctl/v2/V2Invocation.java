@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// One run of a command of API v2. Arguments are raw text, one character per byte.
+/// The context of one running API v2 command. Arguments are raw text, one character per byte.
 record V2Invocation(
     V2CtlConfig settings, FlagValues flags, List<String> arguments, Console console) {
 

@@ -11,87 +11,67 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Keys and directories of API v2.
+/// The key and directory commands of API v2.
 final class V2KeyCommands {
 
   private static final FlagSpec TTL =
-      FlagSpec.number("ttl", "seconds after which it goes; 0: never");
-  private static final FlagSpec SORT = FlagSpec.toggle("sort", "in the order of the keys");
+      FlagSpec.number("ttl", "time to live in seconds; 0 means no expiry");
+  private static final FlagSpec SORT = FlagSpec.toggle("sort", "sort the result by key");
   private static final FlagSpec QUORUM =
-      FlagSpec.toggle("quorum", "ask a quorum, not the member alone").withLetter('q');
+      FlagSpec.toggle("quorum", "make a linearizable read").withLetter('q');
   private static final FlagSpec RECURSIVE =
-      FlagSpec.toggle("recursive", "all that is below, too").withLetter('r');
+      FlagSpec.toggle("recursive", "include all keys under KEY").withLetter('r');
 
   static final List<V2Subcommand> ALL =
       List.of(
-          new V2Subcommand(
-              "get", "KEY", "show a key's value", List.of(SORT, QUORUM), V2KeyCommands::get),
-          new V2Subcommand(
-              "set",
-              "KEY VALUE",
+          V2Subcommand.of("get KEY", "get a key's value", V2KeyCommands::get, SORT, QUORUM),
+          V2Subcommand.of(
+              "set KEY VALUE",
               "set a key",
-              List.of(
-                  TTL,
-                  FlagSpec.text("swap-with-value", "", "only if this is its value"),
-                  FlagSpec.number("swap-with-index", "only if it was changed at this index last")),
-              V2KeyCommands::set),
-          new V2Subcommand(
-              "mk",
-              "KEY VALUE",
-              "make a key that is not there",
-              List.of(FlagSpec.toggle("in-order", "below KEY, under a number that grows"), TTL),
-              V2KeyCommands::make),
-          new V2Subcommand(
-              "update",
-              "KEY VALUE",
-              "set a key that is there",
-              List.of(TTL),
-              invocation -> put(invocation, invocation.value(), "true")),
-          new V2Subcommand(
-              "rm",
-              "KEY",
+              V2KeyCommands::set,
+              TTL,
+              FlagSpec.text("swap-with-value", "", "only if the key has this value"),
+              FlagSpec.number("swap-with-index", "only if the key has this modified index")),
+          V2Subcommand.of(
+              "mk KEY VALUE",
+              "create a key that does not exist",
+              V2KeyCommands::make,
+              FlagSpec.toggle("in-order", "create a sequentially numbered key under KEY"),
+              TTL),
+          V2Subcommand.of(
+              "update KEY VALUE",
+              "set a key that exists",
+              call -> put(call, call.value(), "true"),
+              TTL),
+          V2Subcommand.of(
+              "rm KEY",
               "remove a key or a directory",
-              List.of(
-                  FlagSpec.toggle("dir", "also an empty directory"),
-                  RECURSIVE,
-                  FlagSpec.text("with-value", "", "only if this is its value"),
-                  FlagSpec.number("with-index", "only if it was changed at this index last")),
-              V2KeyCommands::remove),
-          new V2Subcommand(
-              "mkdir",
-              "KEY",
-              "make a directory that is not there",
-              List.of(TTL),
-              invocation -> directory(invocation, "false")),
-          new V2Subcommand(
-              "setdir",
-              "KEY",
-              "make a directory",
-              List.of(TTL),
-              invocation -> directory(invocation, null)),
-          new V2Subcommand(
-              "updatedir",
-              "KEY",
-              "change how long a directory stays",
-              List.of(TTL),
-              invocation -> directory(invocation, "true")),
-          new V2Subcommand(
-              "rmdir",
-              "KEY",
+              V2KeyCommands::remove,
+              FlagSpec.toggle("dir", "allow KEY to be an empty directory"),
+              RECURSIVE,
+              FlagSpec.text("with-value", "", "only if the key has this value"),
+              FlagSpec.number("with-index", "only if the key has this modified index")),
+          V2Subcommand.of(
+              "mkdir KEY", "create a new directory", call -> directory(call, "false"), TTL),
+          V2Subcommand.of("setdir KEY", "create a directory", call -> directory(call, null), TTL),
+          V2Subcommand.of(
+              "updatedir KEY", "change a directory's TTL", call -> directory(call, "true"), TTL),
+          V2Subcommand.of(
+              "rmdir KEY",
               "remove an empty directory",
-              List.of(),
-              invocation -> remove(invocation, Map.of("dir", "true"))),
-          new V2Subcommand(
-              "ls",
-              "[KEY]",
+              call -> remove(call, Map.of("dir", "true"))),
+          V2Subcommand.of(
+              "ls [KEY]",
               "list a directory",
-              List.of(
-                  SORT, RECURSIVE, FlagSpec.toggle("p", "a slash behind each directory"), QUORUM),
-              V2KeyCommands::list));
+              V2KeyCommands::list,
+              SORT,
+              RECURSIVE,
+              FlagSpec.toggle("p", "append a slash to directories"),
+              QUORUM));
 
   private V2KeyCommands() {}
 
-  private static V2KeyResponse ask(V2Invocation invocation, Request request)
+  private static V2KeyResponse send(V2Invocation invocation, Request request)
       throws CtlFailure, ConsoleOutput.Closed {
     try (V2Client client = invocation.client()) {
       return client.key(request);
@@ -99,14 +79,9 @@ final class V2KeyCommands {
   }
 
   private static void get(V2Invocation invocation) throws CtlFailure, IOException {
-    V2KeyResponse event =
-        ask(
-            invocation,
-            new Request(
-                "GET",
-                V2Client.keyPath(invocation.key()),
-                reading(invocation.flags(), false),
-                Map.of()));
+    var query = reading(invocation.flags(), false);
+    V2KeyResponse event = send(invocation, Request.key("GET", invocation.key(), query));
+
     if (event.node().dir()) {
       invocation.console().errors().line(event.node().key() + ": is a directory");
       throw CtlFailure.error("");
@@ -123,13 +98,10 @@ final class V2KeyCommands {
   }
 
   private static void set(V2Invocation invocation) throws CtlFailure, IOException {
-    String key = invocation.key();
+    var _ = invocation.key(); // A missing key is reported before the value is read.
     String value = invocation.value();
     var query = comparing(invocation.flags(), "swap-with-value", "swap-with-index");
-    invocation.print(
-        ask(
-            invocation,
-            new Request("PUT", V2Client.keyPath(key), query, form(invocation.flags(), value))));
+    invocation.print(write(invocation, "PUT", query, value));
   }
 
   private static Map<String, String> comparing(FlagValues flags, String value, String index) {
@@ -143,7 +115,10 @@ final class V2KeyCommands {
     return query;
   }
 
-  private static Map<String, String> form(FlagValues flags, @Nullable String value) {
+  private static V2KeyResponse write(
+      V2Invocation invocation, String method, Map<String, String> query, @Nullable String value)
+      throws CtlFailure, IOException {
+    FlagValues flags = invocation.flags();
     var form = new LinkedHashMap<String, String>();
     if (value != null) {
       form.put("value", value);
@@ -151,18 +126,15 @@ final class V2KeyCommands {
     if (flags.number("ttl") > 0) {
       form.put("ttl", Long.toString(flags.number("ttl")));
     }
-    return form;
+    return send(
+        invocation, new Request(method, V2Client.keyPath(invocation.key()), query, form, ""));
   }
 
   private static void make(V2Invocation invocation) throws CtlFailure, IOException {
-    String key = invocation.key();
+    var _ = invocation.key(); // A missing key is reported before the value is read.
     String value = invocation.value();
     if (invocation.flags().on("in-order")) {
-      invocation.print(
-          ask(
-              invocation,
-              new Request(
-                  "POST", V2Client.keyPath(key), Map.of(), form(invocation.flags(), value))));
+      invocation.print(write(invocation, "POST", Map.of(), value));
     } else {
       put(invocation, value, "false");
     }
@@ -170,14 +142,7 @@ final class V2KeyCommands {
 
   private static void put(V2Invocation invocation, String value, String exists)
       throws CtlFailure, IOException {
-    invocation.print(
-        ask(
-            invocation,
-            new Request(
-                "PUT",
-                V2Client.keyPath(invocation.key()),
-                Map.of("prevExist", exists),
-                form(invocation.flags(), value))));
+    invocation.print(write(invocation, "PUT", Map.of("prevExist", exists), value));
   }
 
   private static void directory(V2Invocation invocation, @Nullable String exists)
@@ -187,11 +152,7 @@ final class V2KeyCommands {
     if (exists != null) {
       query.put("prevExist", exists);
     }
-    V2KeyResponse event =
-        ask(
-            invocation,
-            new Request(
-                "PUT", V2Client.keyPath(invocation.key()), query, form(invocation.flags(), null)));
+    V2KeyResponse event = write(invocation, "PUT", query, null);
     if (!invocation.plain()) {
       invocation.print(event);
     }
@@ -209,8 +170,7 @@ final class V2KeyCommands {
 
   private static void remove(V2Invocation invocation, Map<String, String> query)
       throws CtlFailure, IOException {
-    V2KeyResponse event =
-        ask(invocation, new Request("DELETE", V2Client.keyPath(invocation.key()), query, Map.of()));
+    V2KeyResponse event = send(invocation, Request.key("DELETE", invocation.key(), query));
     if (!event.node().dir() || !invocation.plain()) {
       invocation.print(event);
     }
@@ -219,13 +179,10 @@ final class V2KeyCommands {
   private static void list(V2Invocation invocation) throws CtlFailure, IOException {
     String key = invocation.arguments().isEmpty() ? "/" : invocation.key();
     V2KeyResponse event =
-        ask(
+        send(
             invocation,
-            new Request(
-                "GET",
-                V2Client.keyPath(key),
-                reading(invocation.flags(), invocation.flags().on("recursive")),
-                Map.of()));
+            Request.key(
+                "GET", key, reading(invocation.flags(), invocation.flags().on("recursive"))));
     if (!invocation.plain()) {
       invocation.print(event);
     } else if (!event.node().dir()) {

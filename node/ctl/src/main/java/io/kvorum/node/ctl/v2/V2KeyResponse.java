@@ -5,8 +5,7 @@ import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.format.GoJsonWriter;
 import org.jspecify.annotations.Nullable;
 
-/// What the store answers to a request for a key: what was done to which node, and the store's
-/// index at that time.
+/// The response to a key request: the action, the node before and after, and the store's index.
 record V2KeyResponse(
     String action, V2ResponseNode node, @Nullable V2ResponseNode previous, long index) {
 

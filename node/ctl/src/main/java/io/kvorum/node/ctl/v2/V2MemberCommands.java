@@ -12,28 +12,21 @@ import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
-/// The members of the cluster, in the words of API v2.
+/// The `member` commands of API v2.
 final class V2MemberCommands {
 
   static final List<V2Subcommand> ALL =
       List.of(
-          new V2Subcommand(
-              "member list", "", "list the members", List.of(), V2MemberCommands::list),
-          new V2Subcommand(
-              "member add",
-              "NAME PEER_URL",
-              "announce a member and print how to start it",
-              List.of(),
+          V2Subcommand.of("member list", "list the members", V2MemberCommands::list),
+          V2Subcommand.of(
+              "member add NAME PEER_URL",
+              "add a member and print the settings to start it with",
               V2MemberCommands::add),
-          new V2Subcommand(
-              "member remove", "ID", "remove a member", List.of(), V2MemberCommands::remove),
-          new V2Subcommand(
-              "member update",
-              "ID PEER_URLS",
-              "give a member other peer URLs",
-              List.of(),
+          V2Subcommand.of("member remove ID", "remove a member", V2MemberCommands::remove),
+          V2Subcommand.of(
+              "member update ID PEER_URLS",
+              "change a member's peer URLs",
               V2MemberCommands::update));
 
   private V2MemberCommands() {}
@@ -74,7 +67,9 @@ final class V2MemberCommands {
     String name = invocation.text(0);
     try (V2Client client = invocation.client()) {
       HttpResponse<String> response =
-          done(client.sendJson("POST", "/v2/members", body(List.of(invocation.text(1)))));
+          done(
+              client.send(
+                  Request.json("POST", "/v2/members", body(List.of(invocation.text(1)))), true));
       String id = V2Member.of(JsonParser.parseString(response.body()).getAsJsonObject()).id();
       var cluster = new ArrayList<String>();
       for (V2Member member : client.members()) {
@@ -107,7 +102,7 @@ final class V2MemberCommands {
       if (members.stream().noneMatch(member -> member.id().equals(id))) {
         throw CtlFailure.error("Couldn't find a member in the cluster with an ID of " + id + ".");
       }
-      done(client.send(new Request("DELETE", "/v2/members/" + id, Map.of(), Map.of()), true));
+      done(client.send(Request.json("DELETE", "/v2/members/" + id, ""), true));
       invocation.console().output().line("Removed member " + id + " from cluster");
     }
   }
@@ -121,7 +116,7 @@ final class V2MemberCommands {
     String id = invocation.text(0);
     List<String> urls = MemberCommands.checked(invocation.text(1));
     try (V2Client client = invocation.client()) {
-      done(client.sendJson("PUT", "/v2/members/" + id, body(urls)));
+      done(client.send(Request.json("PUT", "/v2/members/" + id, body(urls)), true));
       invocation.console().output().line("Updated member with ID " + id + " in cluster");
     }
   }

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A key or directory of API v2. `nodes` is null where the store says nothing of what is below.
+/// A key or directory of API v2. `nodes` is null if the response lists no children.
 record V2ResponseNode(
     String key,
     boolean dir,

@@ -1,11 +1,12 @@
 package io.kvorum.node.ctl.v2;
 
+import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import java.io.IOException;
 import java.util.List;
 
-/// One command of API v2: its words, what it takes, what its help says, and what it does.
+/// A command of API v2: its name, help text, flags and action.
 record V2Subcommand(
     String path, String arguments, String summary, List<FlagSpec> flags, Action action) {
 
@@ -13,7 +14,14 @@ record V2Subcommand(
     flags = List.copyOf(flags);
   }
 
-  /// What a command does. Failures end it with a line and an exit code.
+  /// Defines a command, as [Subcommand#of] does.
+  static V2Subcommand of(String usage, String summary, Action action, FlagSpec... flags) {
+    int end = Subcommand.pathLength(usage);
+    return new V2Subcommand(
+        usage.substring(0, end), usage.substring(end).strip(), summary, List.of(flags), action);
+  }
+
+  /// The implementation of a command. A failure ends it with a message and an exit code.
   @FunctionalInterface
   interface Action {
     void run(V2Invocation invocation) throws CtlFailure, IOException;

@@ -9,42 +9,39 @@ import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.ctl.console.ShutdownSignals;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.v2.V2Client.Request;
-import java.io.File;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/// Waiting for changes over API v2.
+/// `watch` and `exec-watch` of API v2.
 final class V2WatchCommands {
 
   private static final FlagSpec AFTER =
-      FlagSpec.number("after-index", "begin with the first change behind this index");
+      FlagSpec.number("after-index", "start with the first change after this index");
   private static final FlagSpec RECURSIVE =
-      FlagSpec.toggle("recursive", "changes of all keys below, too").withLetter('r');
+      FlagSpec.toggle("recursive", "also watch all keys under KEY").withLetter('r');
 
   static final List<V2Subcommand> ALL =
       List.of(
-          new V2Subcommand(
-              "watch",
-              "KEY",
-              "wait for a change and show it",
-              List.of(
-                  FlagSpec.toggle("forever", "go on until Ctrl-C").withLetter('f'),
-                  AFTER,
-                  RECURSIVE),
-              V2WatchCommands::watch),
-          new V2Subcommand(
-              "exec-watch",
-              "KEY -- COMMAND [ARGUMENT...]",
+          V2Subcommand.of(
+              "watch KEY",
+              "wait for a change and print it",
+              V2WatchCommands::watch,
+              FlagSpec.toggle("forever", "keep watching until Ctrl-C").withLetter('f'),
+              AFTER,
+              RECURSIVE),
+          V2Subcommand.of(
+              "exec-watch KEY -- COMMAND [ARGUMENT...]",
               "run a command for each change",
-              List.of(AFTER, RECURSIVE),
-              V2WatchCommands::execute));
+              V2WatchCommands::execute,
+              AFTER,
+              RECURSIVE));
 
   private V2WatchCommands() {}
 
-  /// What is done with a change; false ends the watch.
+  /// Handles a change. Returning false ends the watch.
   @FunctionalInterface
   private interface Change {
     boolean of(V2KeyResponse event) throws CtlFailure, IOException;
@@ -59,9 +56,7 @@ final class V2WatchCommands {
     try (V2Client client = invocation.client()) {
       boolean more = true;
       while (more) {
-        V2KeyResponse event =
-            client.await(
-                new Request("GET", V2Client.keyPath(key), waiting(recursive, after), Map.of()));
+        V2KeyResponse event = client.await(Request.key("GET", key, waiting(recursive, after)));
         after = event.node().modifiedIndex();
         more = change.of(event);
         invocation.console().output().flush();
@@ -124,16 +119,20 @@ final class V2WatchCommands {
   /// A command that fails does not end the watch; one that cannot be started does.
   private static void run(List<String> command, V2KeyResponse event, Console console)
       throws CtlFailure, IOException {
-    var builder = new ProcessBuilder(command).redirectInput(new File("/dev/null"));
-    Map<String, String> environment = builder.environment();
-    environment.put("ETCD_WATCH_ACTION", event.action());
-    environment.put("ETCD_WATCH_MODIFIED_INDEX", Long.toString(event.node().modifiedIndex()));
-    environment.put("ETCD_WATCH_KEY", event.node().key());
-    environment.put("ETCD_WATCH_VALUE", event.node().value());
+    var environment =
+        Map.of(
+            "ETCD_WATCH_ACTION",
+            event.action(),
+            "ETCD_WATCH_MODIFIED_INDEX",
+            Long.toString(event.node().modifiedIndex()),
+            "ETCD_WATCH_KEY",
+            event.node().key(),
+            "ETCD_WATCH_VALUE",
+            event.node().value());
     try {
-      int exitCode = ChildProcess.run(builder, console);
+      int exitCode = ChildProcess.run(command, environment, console);
       if (exitCode != 0) {
-        console.errors().line(command.getFirst() + " ended with " + exitCode);
+        console.errors().line(command.getFirst() + " exited with code " + exitCode);
       }
     } catch (ChildProcess.CannotStart e) {
       throw CtlFailure.error("exec: " + GoText.quote(command.getFirst()) + ": cannot be started");

@@ -2,6 +2,7 @@ package io.kvorum.node.ctl.v3;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.grpc.MethodDescriptor;
 import io.kvorum.node.ctl.client.KeySpan;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
@@ -9,7 +10,6 @@ import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.PasswordPrompt;
 import io.kvorum.node.ctl.flags.FlagSpec;
-import io.kvorum.node.ctl.format.Printout;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.auth.UserAddOptions;
 import io.kvorum.node.proto.etcd.AuthDisableRequest;
@@ -37,169 +37,124 @@ import io.kvorum.node.proto.etcd.AuthUserRevokeRoleRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.Function;
 
-/// Users, roles, and whether they are in force.
+/// The `auth`, `user` and `role` commands.
 public final class AuthCommands {
 
-  private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
   private static final String ROOT = "root";
 
-  private static final List<FlagSpec> RANGE =
-      List.of(
-          FlagSpec.toggle("prefix", "all keys that start with KEY"),
-          FlagSpec.toggle("from-key", "KEY and all keys behind it"));
-
+  private static final FlagSpec PREFIX = FlagSpec.toggle("prefix", "all keys with the prefix KEY");
+  private static final FlagSpec FROM_KEY =
+      FlagSpec.toggle("from-key", "all keys greater than or equal to KEY");
   private static final FlagSpec INTERACTIVE =
-      new FlagSpec(
-          "interactive",
-          FlagSpec.NO_LETTER,
-          FlagSpec.Kind.SWITCH,
-          "true",
-          "ask for the password; otherwise it is read from the input");
+      FlagSpec.toggleOn("interactive", "prompt for the password; if false, read it from stdin");
 
-  public static final List<Subcommand> AUTH =
+  public static final List<Subcommand> ALL =
       List.of(
-          command("auth enable", "", "ask every caller who it is", AuthCommands::enable),
-          command("auth disable", "", "let everybody do everything", AuthCommands::disable),
-          command("auth status", "", "print whether callers are asked", AuthCommands::status));
-
-  public static final List<Subcommand> USERS =
-      List.of(
-          new Subcommand(
-              "user add",
-              "NAME[:PASSWORD]",
+          Subcommand.of("auth enable", "enable authentication", AuthCommands::enable),
+          Subcommand.of("auth disable", "disable authentication", AuthCommands::disable),
+          Subcommand.of("auth status", "show whether authentication is on", AuthCommands::status),
+          Subcommand.of(
+              "user add NAME[:PASSWORD]",
               "add a user",
-              "",
-              List.of(
-                  INTERACTIVE,
-                  FlagSpec.text("new-user-password", "", "the user's password"),
-                  FlagSpec.toggle("no-password", "known by a certificate only")),
-              AuthCommands::addUser),
-          command("user delete", "NAME", "delete a user", AuthCommands::deleteUser),
-          new Subcommand(
-              "user get",
-              "NAME",
-              "print a user's roles",
-              "",
-              List.of(FlagSpec.toggle("detail", "print what the roles allow, too")),
-              AuthCommands::getUser),
-          command("user list", "", "print all users", AuthCommands::listUsers),
-          new Subcommand(
-              "user passwd",
-              "NAME",
+              AuthCommands::addUser,
+              INTERACTIVE,
+              FlagSpec.text("new-user-password", "", "the user's password"),
+              FlagSpec.toggle("no-password", "the user authenticates by client certificate only")),
+          Subcommand.of("user delete NAME", "delete a user", AuthCommands::deleteUser),
+          Subcommand.of(
+              "user get NAME",
+              "show a user's roles",
+              AuthCommands::getUser,
+              FlagSpec.toggle("detail", "also show the permissions of each role")),
+          Subcommand.of("user list", "list all users", AuthCommands::listUsers),
+          Subcommand.of(
+              "user passwd NAME",
               "change a user's password",
-              "",
-              List.of(INTERACTIVE),
-              AuthCommands::changePassword),
-          command("user grant-role", "NAME ROLE", "give a role to a user", AuthCommands::grantRole),
-          command(
-              "user revoke-role",
-              "NAME ROLE",
-              "take a role from a user",
-              AuthCommands::revokeRole));
-
-  public static final List<Subcommand> ROLES =
-      List.of(
-          command("role add", "NAME", "add a role", AuthCommands::addRole),
-          command("role delete", "NAME", "delete a role", AuthCommands::deleteRole),
-          command("role get", "NAME", "print what a role allows", AuthCommands::getRole),
-          command("role list", "", "print all roles", AuthCommands::listRoles),
-          new Subcommand(
-              "role grant-permission",
-              "ROLE read|write|readwrite KEY [END]",
-              "let a role use keys",
-              "",
-              RANGE,
-              AuthCommands::grantPermission),
-          new Subcommand(
-              "role revoke-permission",
-              "ROLE KEY [END]",
-              "take a role's permission away",
-              "The range must be one that was granted.",
-              RANGE,
-              AuthCommands::revokePermission));
+              AuthCommands::changePassword,
+              INTERACTIVE),
+          Subcommand.of(
+              "user grant-role NAME ROLE", "grant a role to a user", AuthCommands::grantRole),
+          Subcommand.of(
+              "user revoke-role NAME ROLE", "revoke a role from a user", AuthCommands::revokeRole),
+          Subcommand.of("role add NAME", "add a role", AuthCommands::addRole),
+          Subcommand.of("role delete NAME", "delete a role", AuthCommands::deleteRole),
+          Subcommand.of("role get NAME", "show a role's permissions", AuthCommands::getRole),
+          Subcommand.of("role list", "list all roles", AuthCommands::listRoles),
+          Subcommand.of(
+              "role grant-permission ROLE read|write|readwrite KEY [END]",
+              "grant a role access to keys",
+              AuthCommands::grantPermission,
+              PREFIX,
+              FROM_KEY),
+          Subcommand.of(
+                  "role revoke-permission ROLE KEY [END]",
+                  "revoke a role's access to keys",
+                  AuthCommands::revokePermission,
+                  PREFIX,
+                  FROM_KEY)
+              .withDetails("The range must match a granted range exactly."));
 
   private AuthCommands() {}
 
-  private static Subcommand command(
-      String path, String arguments, String summary, Subcommand.Action action) {
-    return new Subcommand(path, arguments, summary, "", List.of(), action);
-  }
-
-  private static <T extends Message> T call(
-      Invocation invocation, Function<AuthGrpc.AuthBlockingStub, T> call)
+  /// Makes a call, and prints its response with `confirmation` as the simple format.
+  private static <Q, R extends Message> void confirm(
+      Invocation invocation, String confirmation, MethodDescriptor<Q, R> method, Q request)
       throws CtlFailure, IOException {
-    return invocation.client().write(channel -> call.apply(AuthGrpc.newBlockingStub(channel)));
-  }
-
-  private static <T extends Message> void say(
-      Invocation invocation, String line, Function<AuthGrpc.AuthBlockingStub, T> call)
-      throws CtlFailure, IOException {
-    invocation.print(new Printout.Accounts(call(invocation, call), List.of(line)));
-  }
-
-  private static void require(Invocation invocation, int arguments, String message)
-      throws CtlFailure {
-    if (invocation.arguments().size() != arguments) {
-      throw CtlFailure.badArguments(message);
-    }
+    invocation.print(invocation.write(method, request), confirmation);
   }
 
   // ---- auth
 
-  /// A root user without its role is given it, as people expect.
+  /// Like etcdctl, grants the role root to the user root if that is missing.
   private static void enable(Invocation invocation) throws CtlFailure, IOException {
-    require(invocation, 0, "auth enable command does not accept any arguments");
-    AuthEnableRequest request = AuthEnableRequest.getDefaultInstance();
+    invocation.requireArguments(0, "auth enable command does not accept any arguments");
+    var request = AuthEnableRequest.getDefaultInstance();
     try {
-      say(invocation, "Authentication Enabled", auth -> auth.authEnable(request));
+      confirm(invocation, "Authentication Enabled", AuthGrpc.getAuthEnableMethod(), request);
     } catch (CtlFailure e) {
       if (!e.text().contains("root user does not have root role")) {
         throw e;
       }
       try {
-        call(
-            invocation,
-            auth -> auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(ROOT).build()));
+        invocation.write(
+            AuthGrpc.getRoleAddMethod(), AuthRoleAddRequest.newBuilder().setName(ROOT).build());
       } catch (CtlFailure exists) {
         if (!exists.text().contains("role name already exists")) {
           throw exists;
         }
       }
-      call(
-          invocation,
-          auth ->
-              auth.userGrantRole(
-                  AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT).build()));
-      say(invocation, "Authentication Enabled", auth -> auth.authEnable(request));
+      invocation.write(
+          AuthGrpc.getUserGrantRoleMethod(),
+          AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT).build());
+      confirm(invocation, "Authentication Enabled", AuthGrpc.getAuthEnableMethod(), request);
     }
   }
 
   private static void disable(Invocation invocation) throws CtlFailure, IOException {
-    require(invocation, 0, "auth disable command does not accept any arguments");
-    say(
+    invocation.requireArguments(0, "auth disable command does not accept any arguments");
+    confirm(
         invocation,
         "Authentication Disabled",
-        auth -> auth.authDisable(AuthDisableRequest.getDefaultInstance()));
+        AuthGrpc.getAuthDisableMethod(),
+        AuthDisableRequest.getDefaultInstance());
   }
 
   private static void status(Invocation invocation) throws CtlFailure, IOException {
-    require(invocation, 0, "auth status command does not accept any arguments");
+    invocation.requireArguments(0, "auth status command does not accept any arguments");
     AuthStatusResponse status =
-        call(invocation, auth -> auth.authStatus(AuthStatusRequest.getDefaultInstance()));
+        invocation.write(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
     invocation.print(
-        new Printout.Accounts(
-            status,
-            List.of(
-                "Authentication Status: " + status.getEnabled(),
-                "AuthRevision: " + Long.toUnsignedString(status.getAuthRevision()))));
+        status,
+        List.of(
+            "Authentication Status: " + status.getEnabled(),
+            "AuthRevision: " + Long.toUnsignedString(status.getAuthRevision())));
   }
 
   // ---- user
 
   private static void addUser(Invocation invocation) throws CtlFailure, IOException {
-    require(invocation, 1, "user add command requires user name as its argument");
+    invocation.requireArguments(1, "user add command requires user name as its argument");
     String name = invocation.argument(0);
     var request = AuthUserAddRequest.newBuilder();
     if (invocation.flags().on("no-password")) {
@@ -221,7 +176,7 @@ public final class AuthCommands {
       }
     }
     AuthUserAddRequest add = request.setName(name).build();
-    say(invocation, "User " + name + " created", auth -> auth.userAdd(add));
+    confirm(invocation, "User " + name + " created", AuthGrpc.getUserAddMethod(), add);
   }
 
   private static String newPassword(Invocation invocation, String name)
@@ -243,110 +198,106 @@ public final class AuthCommands {
   }
 
   private static void deleteUser(Invocation invocation) throws CtlFailure, IOException {
-    require(invocation, 1, "user delete command requires user name as its argument");
+    invocation.requireArguments(1, "user delete command requires user name as its argument");
     String name = invocation.argument(0);
-    AuthUserDeleteRequest request = AuthUserDeleteRequest.newBuilder().setName(name).build();
-    say(invocation, "User " + name + " deleted", auth -> auth.userDelete(request));
+    var request = AuthUserDeleteRequest.newBuilder().setName(name).build();
+    confirm(invocation, "User " + name + " deleted", AuthGrpc.getUserDeleteMethod(), request);
   }
 
   private static void getUser(Invocation invocation) throws CtlFailure, IOException {
-    require(invocation, 1, "user get command requires user name as its argument");
+    invocation.requireArguments(1, "user get command requires user name as its argument");
     String name = invocation.argument(0);
-    AuthUserGetRequest request = AuthUserGetRequest.newBuilder().setName(name).build();
-    AuthUserGetResponse user = call(invocation, auth -> auth.userGet(request));
+    var request = AuthUserGetRequest.newBuilder().setName(name).build();
+    AuthUserGetResponse user = invocation.write(AuthGrpc.getUserGetMethod(), request);
     if (invocation.flags().on("detail")) {
-      invocation.console().output().line("User: " + name);
+      invocation.println("User: " + name);
       for (String role : user.getRolesList()) {
-        invocation.console().output().line("");
-        invocation.print(role(role, role(invocation, role)));
+        invocation.println("");
+        printRole(invocation, role);
       }
       return;
     }
     String roles = String.join(" ", user.getRolesList());
     invocation.print(
-        new Printout.Accounts(
-            user, List.of("User: " + name, "Roles:" + (roles.isEmpty() ? "" : " " + roles))));
+        user, List.of("User: " + name, "Roles:" + (roles.isEmpty() ? "" : " " + roles)));
   }
 
   private static void listUsers(Invocation invocation) throws CtlFailure, IOException {
-    require(invocation, 0, "user list command requires no arguments");
+    invocation.requireArguments(0, "user list command requires no arguments");
     AuthUserListResponse users =
-        call(invocation, auth -> auth.userList(AuthUserListRequest.getDefaultInstance()));
-    invocation.print(new Printout.Accounts(users, users.getUsersList()));
+        invocation.write(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance());
+    invocation.print(users, users.getUsersList());
   }
 
   private static void changePassword(Invocation invocation) throws CtlFailure, IOException {
-    require(invocation, 1, "user passwd command requires user name as its argument");
+    invocation.requireArguments(1, "user passwd command requires user name as its argument");
     String name = invocation.argument(0);
-    AuthUserChangePasswordRequest request =
+    var request =
         AuthUserChangePasswordRequest.newBuilder()
             .setName(name)
             .setPassword(newPassword(invocation, name))
             .build();
-    say(invocation, "Password updated", auth -> auth.userChangePassword(request));
+    confirm(invocation, "Password updated", AuthGrpc.getUserChangePasswordMethod(), request);
   }
 
   private static void grantRole(Invocation invocation) throws CtlFailure, IOException {
-    require(invocation, 2, "user grant command requires user name and role name as its argument");
+    invocation.requireArguments(
+        2, "user grant command requires user name and role name as its argument");
     String user = invocation.argument(0);
     String role = invocation.argument(1);
-    AuthUserGrantRoleRequest request =
-        AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build();
-    say(
+    var request = AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build();
+    confirm(
         invocation,
         "Role " + role + " is granted to user " + user,
-        auth -> auth.userGrantRole(request));
+        AuthGrpc.getUserGrantRoleMethod(),
+        request);
   }
 
   private static void revokeRole(Invocation invocation) throws CtlFailure, IOException {
-    require(invocation, 2, "user revoke-role requires user name and role name as its argument");
+    invocation.requireArguments(
+        2, "user revoke-role requires user name and role name as its argument");
     String user = invocation.argument(0);
     String role = invocation.argument(1);
-    AuthUserRevokeRoleRequest request =
-        AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role).build();
-    say(
+    var request = AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role).build();
+    confirm(
         invocation,
         "Role " + role + " is revoked from user " + user,
-        auth -> auth.userRevokeRole(request));
+        AuthGrpc.getUserRevokeRoleMethod(),
+        request);
   }
 
   // ---- role
 
   private static void addRole(Invocation invocation) throws CtlFailure, IOException {
-    require(invocation, 1, "role add command requires role name as its argument");
+    invocation.requireArguments(1, "role add command requires role name as its argument");
     String name = invocation.argument(0);
-    AuthRoleAddRequest request = AuthRoleAddRequest.newBuilder().setName(name).build();
-    say(invocation, "Role " + name + " created", auth -> auth.roleAdd(request));
+    var request = AuthRoleAddRequest.newBuilder().setName(name).build();
+    confirm(invocation, "Role " + name + " created", AuthGrpc.getRoleAddMethod(), request);
   }
 
   private static void deleteRole(Invocation invocation) throws CtlFailure, IOException {
-    require(invocation, 1, "role delete command requires role name as its argument");
+    invocation.requireArguments(1, "role delete command requires role name as its argument");
     String name = invocation.argument(0);
-    AuthRoleDeleteRequest request = AuthRoleDeleteRequest.newBuilder().setRole(name).build();
-    say(invocation, "Role " + name + " deleted", auth -> auth.roleDelete(request));
+    var request = AuthRoleDeleteRequest.newBuilder().setRole(name).build();
+    confirm(invocation, "Role " + name + " deleted", AuthGrpc.getRoleDeleteMethod(), request);
   }
 
   private static void getRole(Invocation invocation) throws CtlFailure, IOException {
-    require(invocation, 1, "role get command requires role name as its argument");
-    String name = invocation.argument(0);
-    invocation.print(role(name, role(invocation, name)));
+    invocation.requireArguments(1, "role get command requires role name as its argument");
+    printRole(invocation, invocation.argument(0));
   }
 
-  private static AuthRoleGetResponse role(Invocation invocation, String name)
-      throws CtlFailure, IOException {
-    AuthRoleGetRequest request = AuthRoleGetRequest.newBuilder().setRole(name).build();
-    return call(invocation, auth -> auth.roleGet(request));
-  }
-
-  private static Printout.Accounts role(String name, AuthRoleGetResponse role) {
-    return new Printout.Accounts(role, PermissionText.lines(name, role.getPermList()));
+  private static void printRole(Invocation invocation, String name) throws CtlFailure, IOException {
+    var request = AuthRoleGetRequest.newBuilder().setRole(name).build();
+    AuthRoleGetResponse role = invocation.write(AuthGrpc.getRoleGetMethod(), request);
+    invocation.print(role, PermissionText.lines(name, role.getPermList()));
   }
 
   private static void listRoles(Invocation invocation) throws CtlFailure, IOException {
-    require(invocation, 0, "role list command requires no arguments");
+    invocation.requireArguments(0, "role list command requires no arguments");
     AuthRoleListResponse roles =
-        call(invocation, auth -> auth.roleList(AuthRoleListRequest.getDefaultInstance()));
-    invocation.print(new Printout.Accounts(roles, roles.getRolesList()));
+        invocation.write(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance());
+    invocation.print(roles, roles.getRolesList());
   }
 
   private static void grantPermission(Invocation invocation) throws CtlFailure, IOException {
@@ -365,12 +316,13 @@ public final class AuthCommands {
         };
     Permission range = range(invocation, 2);
     String role = invocation.argument(0);
-    AuthRoleGrantPermissionRequest request =
+    var request =
         AuthRoleGrantPermissionRequest.newBuilder()
             .setName(role)
             .setPerm(range.toBuilder().setPermType(type))
             .build();
-    say(invocation, "Role " + role + " updated", auth -> auth.roleGrantPermission(request));
+    confirm(
+        invocation, "Role " + role + " updated", AuthGrpc.getRoleGrantPermissionMethod(), request);
   }
 
   private static void revokePermission(Invocation invocation) throws CtlFailure, IOException {
@@ -380,19 +332,20 @@ public final class AuthCommands {
     }
     Permission range = range(invocation, 1);
     String role = invocation.argument(0);
-    AuthRoleRevokePermissionRequest request =
+    var request =
         AuthRoleRevokePermissionRequest.newBuilder()
             .setRole(role)
             .setKey(range.getKey())
             .setRangeEnd(range.getRangeEnd())
             .build();
-    say(
+    confirm(
         invocation,
         "Permission of " + PermissionText.subject(range) + " is revoked from role " + role,
-        auth -> auth.roleRevokePermission(request));
+        AuthGrpc.getRoleRevokePermissionMethod(),
+        request);
   }
 
-  /// The range that the arguments from one on and the flags name.
+  /// The key range given by the flags and the arguments from index `from` on.
   private static Permission range(Invocation invocation, int from) throws CtlFailure {
     List<ByteString> arguments = invocation.arguments();
     boolean prefix = invocation.flags().on("prefix");
@@ -400,22 +353,10 @@ public final class AuthCommands {
     if (prefix && fromKey) {
       throw CtlFailure.badArguments("--from-key and --prefix flags are mutually exclusive");
     }
-    ByteString key = arguments.get(from);
-    if (arguments.size() > from + 1) {
-      if (prefix || fromKey || arguments.size() > from + 2) {
-        throw CtlFailure.badArguments(
-            "unexpected endkey argument with --prefix or --from-key flag");
-      }
-      return Permission.newBuilder().setKey(key).setRangeEnd(arguments.get(from + 1)).build();
+    if (arguments.size() > from + (prefix || fromKey ? 1 : 2)) {
+      throw CtlFailure.badArguments("unexpected endkey argument with --prefix or --from-key flag");
     }
-    if (key.isEmpty() && (prefix || fromKey)) {
-      return Permission.newBuilder().setKey(ZERO).setRangeEnd(ZERO).build();
-    }
-    if (prefix) {
-      return Permission.newBuilder().setKey(key).setRangeEnd(KeySpan.endOfPrefix(key)).build();
-    }
-    return fromKey
-        ? Permission.newBuilder().setKey(key).setRangeEnd(ZERO).build()
-        : Permission.newBuilder().setKey(key).build();
+    KeySpan range = KeySpan.of(arguments.subList(from, arguments.size()), prefix, fromKey);
+    return Permission.newBuilder().setKey(range.start()).setRangeEnd(range.end()).build();
   }
 }

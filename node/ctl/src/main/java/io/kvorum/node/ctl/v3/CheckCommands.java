@@ -16,12 +16,11 @@ import io.kvorum.node.proto.etcd.DeleteRangeRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/// check perf and check datascale: whether a store is up to a load, and what memory a load takes.
+/// `check perf` and `check datascale`.
 public final class CheckCommands {
 
   private static final Duration PERFORMANCE_TIME = Duration.ofSeconds(60);
@@ -31,7 +30,7 @@ public final class CheckCommands {
   private static final double DEVIATION_SECONDS_MAX = 0.1;
   private static final double BYTES_A_MEGABYTE = 1 << 20;
 
-  /// A load by its names: how much, by how many clients.
+  /// A value of `--load`: its names, the write rate or key count, and the number of clients.
   record Size(List<String> names, int limit, int clients) {
     Size {
       names = List.copyOf(names);
@@ -53,33 +52,37 @@ public final class CheckCommands {
           new Size(List.of("xl", "xLarge"), 3_000_000, 1_000));
 
   public static final Subcommand PERFORMANCE =
-      new Subcommand(
-          "check perf",
-          "",
-          "write for a minute and say whether the store is up to it",
-          "Loads: s 150 writes a second by 50 clients, m 1000 by 200, l 8000 by 500, xl 15000 by"
-              + " 1000. What was written is deleted at the end.",
-          flags("/etcdctl-check-perf/"),
-          CheckCommands::checkPerformance);
+      Subcommand.of(
+              "check perf",
+              "check the cluster's write throughput and latency for one minute",
+              CheckCommands::checkPerformance)
+          .withFlags(flags("/etcdctl-check-perf/"))
+          .withDetails(
+              """
+              Loads, in writes per second and clients: s 150 and 50, m 1,000 and 200, l 8,000 and
+              500, xl 15,000 and 1,000. The keys are deleted afterwards.
+              """);
 
   public static final Subcommand DATA_SCALE =
-      new Subcommand(
-          "check datascale",
-          "",
-          "write many keys and say how much memory the first endpoint took for them",
-          "Loads: s 10,000 pairs by 50 clients, m 100,000 by 200, l 1,000,000 by 500, xl 3,000,000"
-              + " by 1000. What was written is deleted at the end.",
-          flags("/etcdctl-check-datascale/"),
-          CheckCommands::checkDataScale);
+      Subcommand.of(
+              "check datascale",
+              "write many keys and report the first endpoint's memory growth",
+              CheckCommands::checkDataScale)
+          .withFlags(flags("/etcdctl-check-datascale/"))
+          .withDetails(
+              """
+              Loads, in keys and clients: s 10,000 and 50, m 100,000 and 200, l 1,000,000 and 500,
+              xl 3,000,000 and 1,000. The keys are deleted afterwards.
+              """);
 
   private CheckCommands() {}
 
   private static List<FlagSpec> flags(String prefix) {
     return List.of(
-        FlagSpec.text("load", "s", "how much: s, m, l or xl"),
-        FlagSpec.text("prefix", prefix, "where the keys are written; nothing may be there"),
-        FlagSpec.toggle("auto-compact", "compact what was written and deleted again"),
-        FlagSpec.toggle("auto-defrag", "defragment all endpoints at the end"));
+        FlagSpec.text("load", "s", "size of the load: s, m, l or xl"),
+        FlagSpec.text("prefix", prefix, "prefix of the test keys; it must have no keys yet"),
+        FlagSpec.toggle("auto-compact", "compact the history afterwards"),
+        FlagSpec.toggle("auto-defrag", "defragment all endpoints afterwards"));
   }
 
   private static Size size(Invocation invocation, List<Size> sizes) throws CtlFailure {
@@ -183,12 +186,9 @@ public final class CheckCommands {
     ClientEndpoint first = invocation.settings().endpoints().getFirst();
     double bytes = new MemoryProbe(invocation.settings()).residentBytes(first);
     if (bytes == 0) {
-      invocation
-          .console()
-          .output()
-          .line(
-              "FAIL: Could not read process_resident_memory_bytes %s the put operations."
-                  .formatted(when));
+      invocation.println(
+          "FAIL: Could not read process_resident_memory_bytes %s the put operations."
+              .formatted(when));
       throw CtlFailure.error("");
     }
     return bytes;
@@ -208,28 +208,22 @@ public final class CheckCommands {
   }
 
   private static void cleanUp(Invocation invocation) throws CtlFailure, IOException {
-    KeySpan scope = scope(invocation);
-    DeleteRangeRequest deletion =
-        DeleteRangeRequest.newBuilder().setKey(scope.start()).setRangeEnd(scope.end()).build();
+    DeleteRangeRequest deletion = scope(invocation).delete().build();
     Client client = invocation.client();
-    long revision =
-        client
-            .read(channel -> KVGrpc.newBlockingStub(channel).deleteRange(deletion))
-            .getHeader()
-            .getRevision();
+    long revision = client.read(KVGrpc.getDeleteRangeMethod(), deletion).getHeader().getRevision();
     ConsoleOutput output = invocation.console().output();
     if (invocation.flags().on("auto-compact")) {
       output.line("Compacting with revision " + revision);
       CompactionRequest compaction =
           CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build();
-      var _ = client.write(channel -> KVGrpc.newBlockingStub(channel).compact(compaction));
+      var _ = client.write(KVGrpc.getCompactMethod(), compaction);
       output.line("Compacted with revision " + revision);
     }
     if (invocation.flags().on("auto-defrag")) {
-      for (Client each : new ArrayList<>(client.each())) {
+      for (Client each : client.each()) {
         String name = GoText.quote(each.endpoint().text());
         output.line("Defragmenting " + name);
-        if (!MaintenanceCommands.defragmentedQuietly(each, invocation.console())) {
+        if (!MaintenanceCommands.defragment(each, invocation)) {
           throw CtlFailure.error("");
         }
         output.line("Defragmented " + name);

@@ -7,7 +7,7 @@ import io.kvorum.node.ctl.flags.QuotedString;
 import io.kvorum.node.proto.etcd.Compare;
 import org.jspecify.annotations.Nullable;
 
-/// A comparison of a transaction, as `mod("key") > "0"`.
+/// Parses a comparison of `txn`, such as `mod("key") > "0"`.
 final class CompareParser {
 
   private CompareParser() {}
@@ -20,7 +20,7 @@ final class CompareParser {
     }
     QuotedString key = QuotedString.read(line, skipBlanks(line, open + 1));
     if (key == null || !line.startsWith(") ", key.end())) {
-      throw malformed(line, open, key, "", null);
+      throw malformed(line, open, key, "");
     }
     int from = skipBlanks(line, key.end() + 1);
     int to = from;
@@ -30,7 +30,7 @@ final class CompareParser {
     String operator = line.substring(from, to);
     QuotedString value = QuotedString.read(line, skipBlanks(line, to));
     if (value == null) {
-      throw malformed(line, open, key, operator, null);
+      throw malformed(line, open, key, operator);
     }
     var compare = Compare.newBuilder().setKey(FlagValues.bytes(key.text()));
     compare.setResult(result(operator, shown));
@@ -47,23 +47,14 @@ final class CompareParser {
   }
 
   private static CtlFailure malformed(
-      String line,
-      int open,
-      @Nullable QuotedString key,
-      String operator,
-      @Nullable QuotedString value) {
+      String line, int open, @Nullable QuotedString key, String operator) {
     return CtlFailure.invalidInput(
-        "malformed comparison: %s; got %s(%s) %s %s"
+        "malformed comparison: %s; got %s(%s) %s \"\""
             .formatted(
                 FlagValues.bytes(line).toStringUtf8(),
                 FlagValues.bytes(line.substring(0, open)).toStringUtf8(),
-                quote(key),
-                FlagValues.bytes(operator).toStringUtf8(),
-                quote(value)));
-  }
-
-  private static String quote(@Nullable QuotedString quoted) {
-    return GoText.quote(FlagValues.bytes(quoted == null ? "" : quoted.text()));
+                GoText.quote(FlagValues.bytes(key == null ? "" : key.text())),
+                FlagValues.bytes(operator).toStringUtf8()));
   }
 
   private static Compare.CompareResult result(String operator, String shown) throws CtlFailure {
@@ -100,9 +91,7 @@ final class CompareParser {
   }
 
   private static long number(String value, int radix, String shown) throws CtlFailure {
-    if (GoText.integer(value, radix) instanceof GoText.Parsed.Value number) {
-      return number.number();
-    }
-    throw CtlFailure.invalidInput("invalid txn compare request: " + shown);
+    return GoText.integer(
+        value, radix, _ -> CtlFailure.invalidInput("invalid txn compare request: " + shown));
   }
 }

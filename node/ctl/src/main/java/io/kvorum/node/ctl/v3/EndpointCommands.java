@@ -5,15 +5,12 @@ import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.client.ClientEndpoint;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.format.Printout;
 import io.kvorum.node.proto.etcd.AlarmMember;
-import io.kvorum.node.proto.etcd.AlarmRequest;
-import io.kvorum.node.proto.etcd.AlarmResponse;
 import io.kvorum.node.proto.etcd.HashKVRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
@@ -24,70 +21,48 @@ import io.kvorum.node.proto.etcd.StatusResponse;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/// The commands that ask every endpoint for itself, all at the same time.
+/// The `endpoint` commands, which query all endpoints concurrently.
 public final class EndpointCommands {
 
   static final FlagSpec CLUSTER =
-      FlagSpec.toggle("cluster", "ask all members of the cluster, at their client URLs");
+      FlagSpec.toggle("cluster", "use the client URLs of all members instead of --endpoints");
 
-  public static final Subcommand HEALTH =
-      new Subcommand(
-          "endpoint health",
-          "",
-          "find out whether each endpoint commits proposals",
-          "",
-          List.of(CLUSTER),
-          EndpointCommands::health);
+  public static final List<Subcommand> ALL =
+      List.of(
+          Subcommand.of(
+              "endpoint health",
+              "check that each endpoint can commit a proposal",
+              EndpointCommands::health,
+              CLUSTER),
+          Subcommand.of(
+              "endpoint status",
+              "show each endpoint's version, database size and Raft status",
+              EndpointCommands::status,
+              CLUSTER),
+          Subcommand.of(
+              "endpoint hashkv",
+              "show the hash of each endpoint's key-value history",
+              EndpointCommands::hash,
+              CLUSTER,
+              FlagSpec.number("rev", "hash up to this revision; 0 means the latest")));
 
-  public static final Subcommand STATUS =
-      new Subcommand(
-          "endpoint status",
-          "",
-          "print version, size, leader and progress of each endpoint",
-          "",
-          List.of(CLUSTER),
-          EndpointCommands::status);
-
-  public static final Subcommand HASH =
-      new Subcommand(
-          "endpoint hashkv",
-          "",
-          "print the hash of each endpoint's history of keys",
-          "",
-          List.of(CLUSTER, FlagSpec.number("rev", "hash up to this revision; 0: all")),
-          EndpointCommands::hash);
-
-  /// A key that is asked for to see a round of consensus; whether it exists does not matter.
+  /// The key that the health check reads. It need not exist.
   private static final ByteString PROBE = ByteString.copyFromUtf8("health");
 
   private EndpointCommands() {}
 
-  /// One endpoint's answer, or its failure.
-  private sealed interface Outcome<T> {
-    record Answered<T>(T value) implements Outcome<T> {}
-
-    record Failed<T>(CtlFailure failure) implements Outcome<T> {}
-  }
-
   @FunctionalInterface
-  private interface Question<T> {
-    T ask(Client client) throws CtlFailure, IOException;
+  private interface Call<T> {
+    T on(Client client) throws CtlFailure, IOException;
   }
 
   private static void health(Invocation invocation) throws CtlFailure, IOException {
-    var healths = new ArrayList<Printout.Health>();
-    for (Outcome<Printout.Health> outcome : askEach(clients(invocation), EndpointCommands::probe)) {
-      switch (outcome) {
-        case Outcome.Answered<Printout.Health> answered -> healths.add(answered.value());
-        case Outcome.Failed<Printout.Health> failed -> throw failed.failure();
-      }
-    }
+    var healths = callEach(invocation, "health", new ArrayList<>(), EndpointCommands::probe);
     if (invocation.plain()) {
-      printHealth(invocation.console(), healths);
+      printHealth(invocation, healths);
     } else {
       invocation.print(new Printout.EndpointHealth(healths));
     }
@@ -96,21 +71,17 @@ public final class EndpointCommands {
     }
   }
 
-  private static void printHealth(Console console, List<Printout.Health> healths)
+  private static void printHealth(Invocation invocation, List<Printout.Health> healths)
       throws ConsoleOutput.Closed {
     for (Printout.Health health : healths) {
       if (health.healthy()) {
-        console
-            .output()
-            .line(
-                "%s is healthy: successfully committed proposal: took = %s"
-                    .formatted(health.endpoint(), GoText.duration(health.tookNanos())));
+        invocation.println(
+            "%s is healthy: successfully committed proposal: took = %s"
+                .formatted(health.endpoint(), GoText.duration(health.tookNanos())));
       } else {
-        console
-            .errors()
-            .line(
-                "%s is unhealthy: failed to commit proposal: %s"
-                    .formatted(health.endpoint(), health.error()));
+        invocation.printError(
+            "%s is unhealthy: failed to commit proposal: %s"
+                .formatted(health.endpoint(), health.error()));
       }
     }
   }
@@ -120,10 +91,10 @@ public final class EndpointCommands {
     long start = System.nanoTime();
     String error = "";
     try {
-      RangeRequest request = RangeRequest.newBuilder().setKey(PROBE).build();
-      client.read(channel -> KVGrpc.newBlockingStub(channel).range(request));
+      var request = RangeRequest.newBuilder().setKey(PROBE).build();
+      client.read(KVGrpc.getRangeMethod(), request);
     } catch (CtlFailure e) {
-      // A refusal for lack of rights proves that the member works.
+      // "Permission denied" shows that the member works.
       error = e.text().equals("etcdserver: permission denied") ? "" : e.text();
     }
     long took = System.nanoTime() - start;
@@ -135,12 +106,8 @@ public final class EndpointCommands {
 
   private static String alarms(Client client) throws IOException {
     try {
-      AlarmRequest request =
-          AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.GET).build();
-      AlarmResponse response =
-          client.read(channel -> MaintenanceGrpc.newBlockingStub(channel).alarm(request));
       var active = new StringBuilder();
-      for (AlarmMember alarm : response.getAlarmsList()) {
+      for (AlarmMember alarm : MaintenanceCommands.alarms(client).getAlarmsList()) {
         active.append(alarm.getAlarm().name()).append(' ');
       }
       return active.isEmpty() ? "" : "Active Alarm(s): " + active;
@@ -150,65 +117,33 @@ public final class EndpointCommands {
   }
 
   private static void status(Invocation invocation) throws CtlFailure, IOException {
-    List<Client> clients = clients(invocation);
-    List<Outcome<StatusResponse>> outcomes = askEach(clients, EndpointCommands::status);
-    var statuses = new ArrayList<Printout.Status>();
-    boolean failed = false;
-    for (int i = 0; i < clients.size(); i++) {
-      String endpoint = clients.get(i).endpoint().text();
-      switch (outcomes.get(i)) {
-        case Outcome.Answered<StatusResponse> answered ->
-            statuses.add(new Printout.Status(endpoint, answered.value()));
-        case Outcome.Failed<StatusResponse> failure -> {
-          failed = true;
-          invocation
-              .console()
-              .errors()
-              .line(
-                  "Failed to get the status of endpoint %s (%s)"
-                      .formatted(endpoint, failure.failure().text()));
-        }
-      }
-    }
+    var errors = new ArrayList<String>();
+    var statuses =
+        callEach(
+            invocation,
+            "status",
+            errors,
+            client -> new Printout.Status(client.endpoint().text(), status(client)));
     invocation.print(new Printout.EndpointStatus(statuses));
-    if (failed) {
+    if (!errors.isEmpty()) {
       throw CtlFailure.error("");
     }
   }
 
   static StatusResponse status(Client client) throws CtlFailure, IOException {
-    return client.read(channel ->
-        MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance()));
+    return client.read(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
   }
 
   private static void hash(Invocation invocation) throws CtlFailure, IOException {
-    HashKVRequest request =
-        HashKVRequest.newBuilder().setRevision(invocation.flags().number("rev")).build();
-    List<Client> clients = clients(invocation);
-    var outcomes =
-        askEach(
-            clients,
-            client ->
-                client.read(channel -> MaintenanceGrpc.newBlockingStub(channel).hashKV(request)));
-    var hashes = new ArrayList<Printout.Hash>();
-    String error = "";
-    for (int i = 0; i < clients.size(); i++) {
-      String endpoint = clients.get(i).endpoint().text();
-      switch (outcomes.get(i)) {
-        case Outcome.Answered<io.kvorum.node.proto.etcd.HashKVResponse> answered ->
-            hashes.add(new Printout.Hash(endpoint, answered.value()));
-        case Outcome.Failed<io.kvorum.node.proto.etcd.HashKVResponse> failed -> {
-          error = failed.failure().text();
-          invocation
-              .console()
-              .errors()
-              .line("Failed to get the hash of endpoint %s (%s)".formatted(endpoint, error));
-        }
-      }
-    }
-    invocation.print(new Printout.EndpointHash(hashes));
-    if (!error.isEmpty()) {
-      throw CtlFailure.error(error);
+    var request = HashKVRequest.newBuilder().setRevision(invocation.flags().number("rev")).build();
+    var errors = new ArrayList<String>();
+    Call<Printout.Hash> hash =
+        client ->
+            new Printout.Hash(
+                client.endpoint().text(), client.read(MaintenanceGrpc.getHashKVMethod(), request));
+    invocation.print(new Printout.EndpointHash(callEach(invocation, "hash", errors, hash)));
+    if (!errors.isEmpty()) {
+      throw CtlFailure.error(errors.getLast());
     }
   }
 
@@ -231,31 +166,30 @@ public final class EndpointCommands {
     return invocation.client().of(endpoints).each();
   }
 
-  private static <T> List<Outcome<T>> askEach(List<Client> clients, Question<T> question)
-      throws IOException {
-    var outcomes = new ArrayList<Outcome<T>>();
+  /// Calls all endpoints concurrently and returns the results of those that succeed. Each failure
+  /// is printed and added to `errors`.
+  private static <T> List<T> callEach(
+      Invocation invocation, String what, List<String> errors, Call<T> call)
+      throws CtlFailure, IOException {
+    List<Client> clients = clients(invocation);
+    List<Future<T>> calls;
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      var running = new ArrayList<Future<Outcome<T>>>();
-      for (Client client : clients) {
-        running.add(threads.submit(() -> ask(client, question)));
-      }
-      for (Future<Outcome<T>> one : running) {
-        outcomes.add(one.get());
-      }
-    } catch (ExecutionException e) {
-      throw new IOException(e.getCause());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted while asking the endpoints", e);
+      calls = clients.stream().map(client -> threads.submit(() -> call.on(client))).toList();
     }
-    return outcomes;
-  }
-
-  private static <T> Outcome<T> ask(Client client, Question<T> question) throws IOException {
-    try {
-      return new Outcome.Answered<>(question.ask(client));
-    } catch (CtlFailure e) {
-      return new Outcome.Failed<>(e);
+    var results = new ArrayList<T>();
+    for (int i = 0; i < clients.size(); i++) {
+      Future<T> done = calls.get(i);
+      if (done.state() == Future.State.SUCCESS) {
+        results.add(done.resultNow());
+      } else if (done.exceptionNow() instanceof CtlFailure failure) {
+        errors.add(failure.text());
+        invocation.printError(
+            "Failed to get the %s of endpoint %s (%s)"
+                .formatted(what, clients.get(i).endpoint().text(), failure.text()));
+      } else {
+        throw new IOException(done.exceptionNow());
+      }
     }
+    return results;
   }
 }

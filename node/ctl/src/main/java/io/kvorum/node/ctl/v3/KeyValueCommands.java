@@ -1,6 +1,7 @@
 package io.kvorum.node.ctl.v3;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.ctl.client.KeySpan;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.console.CtlFailure;
@@ -18,69 +19,62 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.Locale;
 
-/// put, get, del and compaction. Their requests also come from the lines of a transaction.
+/// `put`, `get`, `del` and `compaction`. `txn` uses the same request builders.
 public final class KeyValueCommands {
 
+  static final FlagSpec PREFIX = FlagSpec.toggle("prefix", "all keys with the prefix KEY");
+  static final FlagSpec CONSISTENCY =
+      FlagSpec.text("consistency", "l", "l (linearizable) or s (serializable)");
+  private static final FlagSpec FROM_KEY =
+      FlagSpec.toggle("from-key", "all keys greater than or equal to KEY");
+
   public static final Subcommand GET =
-      new Subcommand(
-          "get",
-          "KEY [END]",
-          "print a key, or the keys from KEY up to (not including) END",
-          "",
-          List.of(
-              FlagSpec.toggle("prefix", "all keys that begin with KEY"),
-              FlagSpec.toggle("from-key", "all keys from KEY on"),
-              FlagSpec.number("limit", "at most this many keys; 0: all"),
-              FlagSpec.number("rev", "as of this revision; 0: now"),
-              FlagSpec.text("order", "", "ASCEND or DESCEND"),
-              FlagSpec.text("sort-by", "", "CREATE, KEY, MODIFY, VALUE or VERSION"),
-              FlagSpec.toggle("keys-only", "keys without values"),
-              FlagSpec.toggle("count-only", "the number of keys (with -w fields)"),
-              FlagSpec.toggle("print-value-only", "values without keys (with -w simple)"),
-              FlagSpec.text("consistency", "l", "l: linearizable, s: what the asked member has"),
-              FlagSpec.number("min-create-rev", "only keys created at this revision or later"),
-              FlagSpec.number("max-create-rev", "only keys created at this revision or earlier"),
-              FlagSpec.number("min-mod-rev", "only keys changed at this revision or later"),
-              FlagSpec.number("max-mod-rev", "only keys changed at this revision or earlier")),
-          KeyValueCommands::get);
+      Subcommand.of(
+          "get KEY [END]",
+          "get a key, or the keys in the range [KEY, END)",
+          KeyValueCommands::get,
+          PREFIX,
+          FROM_KEY,
+          FlagSpec.number("limit", "maximum number of keys; 0 means no limit"),
+          FlagSpec.number("rev", "revision to read at; 0 means the latest"),
+          FlagSpec.text("order", "", "sort order: ASCEND or DESCEND"),
+          FlagSpec.text("sort-by", "", "sort target: CREATE, KEY, MODIFY, VALUE or VERSION"),
+          FlagSpec.toggle("keys-only", "get only the keys"),
+          FlagSpec.toggle("count-only", "get only the number of keys (needs -w fields)"),
+          FlagSpec.toggle("print-value-only", "print only the values (with -w simple)"),
+          CONSISTENCY,
+          FlagSpec.number("min-create-rev", "only keys created at this revision or later"),
+          FlagSpec.number("max-create-rev", "only keys created at this revision or earlier"),
+          FlagSpec.number("min-mod-rev", "only keys modified at this revision or later"),
+          FlagSpec.number("max-mod-rev", "only keys modified at this revision or earlier"));
 
   public static final Subcommand PUT =
-      new Subcommand(
-          "put",
-          "KEY [VALUE]",
-          "set a key; the value comes from standard input when it is not given",
-          "A value that begins with '-' stands behind '--': put KEY -- VALUE",
-          List.of(
-              FlagSpec.text("lease", "0", "attach this lease (in hexadecimal)"),
-              FlagSpec.toggle("prev-kv", "print what the key held before"),
-              FlagSpec.toggle("ignore-value", "keep the value the key has"),
-              FlagSpec.toggle("ignore-lease", "keep the lease the key has")),
-          KeyValueCommands::put);
+      Subcommand.of(
+              "put KEY [VALUE]",
+              "set a key; without VALUE, read the value from stdin",
+              KeyValueCommands::put,
+              FlagSpec.text("lease", "0", "ID of the lease to attach (hexadecimal)"),
+              FlagSpec.toggle("prev-kv", "print the previous key and value"),
+              FlagSpec.toggle("ignore-value", "keep the key's current value"),
+              FlagSpec.toggle("ignore-lease", "keep the key's current lease"))
+          .withDetails("If the value starts with '-', write '--' before it: put KEY -- VALUE");
 
   public static final Subcommand DELETE =
-      new Subcommand(
-          "del",
-          "KEY [END]",
-          "remove a key, or the keys from KEY up to (not including) END",
-          "",
-          List.of(
-              FlagSpec.toggle("prefix", "all keys that begin with KEY"),
-              FlagSpec.toggle("from-key", "all keys from KEY on"),
-              FlagSpec.toggle("range", "says that END is meant (it is understood without)"),
-              FlagSpec.toggle("prev-kv", "print what was removed")),
-          KeyValueCommands::delete);
+      Subcommand.of(
+          "del KEY [END]",
+          "delete a key, or the keys in the range [KEY, END)",
+          KeyValueCommands::delete,
+          PREFIX,
+          FROM_KEY,
+          FlagSpec.toggle("range", "no effect; accepted for compatibility with etcdctl"),
+          FlagSpec.toggle("prev-kv", "print the deleted keys and values"));
 
   public static final Subcommand COMPACTION =
-      new Subcommand(
-          "compaction",
-          "REVISION",
-          "forget what stood before a revision",
-          "",
-          List.of(FlagSpec.toggle("physical", "wait until the space is free to be used again")),
-          KeyValueCommands::compact);
-
-  /// One byte 0: as a key the lowest, as the end of a range "no end".
-  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+      Subcommand.of(
+          "compaction REVISION",
+          "discard the history before a revision",
+          KeyValueCommands::compact,
+          FlagSpec.toggle("physical", "wait until the old revisions are physically removed"));
 
   private KeyValueCommands() {}
 
@@ -90,45 +84,33 @@ public final class KeyValueCommands {
     if (invocation.flags().on("count-only") && !invocation.asFields()) {
       throw CtlFailure.badArguments("--count-only is only for `--write-out=fields`");
     }
-    invocation.print(
-        new Printout.Get(
-            invocation.client().read(channel -> KVGrpc.newBlockingStub(channel).range(request)),
-            valuesOnly));
+    var response = invocation.read(KVGrpc.getRangeMethod(), request);
+    invocation.print(new Printout.KeyValues(response, valuesOnly));
   }
 
   private static void put(Invocation invocation) throws CtlFailure, IOException {
     PutRequest request =
         putRequest(invocation.flags(), invocation.arguments(), invocation.console().input());
-    invocation.print(
-        new Printout.Put(
-            invocation.client().write(channel -> KVGrpc.newBlockingStub(channel).put(request))));
+    var response = invocation.write(KVGrpc.getPutMethod(), request);
+    invocation.print(new Printout.KeyValues(response));
   }
 
   private static void delete(Invocation invocation) throws CtlFailure, IOException {
     DeleteRangeRequest request = deleteRequest(invocation.flags(), invocation.arguments());
-    invocation.print(
-        new Printout.Delete(
-            invocation
-                .client()
-                .write(channel -> KVGrpc.newBlockingStub(channel).deleteRange(request))));
+    var response = invocation.write(KVGrpc.getDeleteRangeMethod(), request);
+    invocation.print(new Printout.KeyValues(response));
   }
 
   private static void compact(Invocation invocation) throws CtlFailure, IOException {
-    if (invocation.arguments().size() != 1) {
-      throw CtlFailure.badArguments("compaction command needs 1 argument");
-    }
-    long revision =
-        switch (GoText.integer(invocation.argument(0), 10)) {
-          case GoText.Parsed.Value value -> value.number();
-          case GoText.Parsed.Wrong wrong -> throw CtlFailure.error(wrong.why());
-        };
-    CompactionRequest request =
+    invocation.requireArguments(1, "compaction command needs 1 argument");
+    long revision = GoText.integer(invocation.argument(0), 10, CtlFailure::error);
+    var request =
         CompactionRequest.newBuilder()
             .setRevision(revision)
             .setPhysical(invocation.flags().on("physical"))
             .build();
-    invocation.client().write(channel -> KVGrpc.newBlockingStub(channel).compact(request));
-    invocation.console().output().line("compacted revision " + revision);
+    invocation.write(KVGrpc.getCompactMethod(), request);
+    invocation.println("compacted revision " + revision);
   }
 
   static RangeRequest rangeRequest(FlagValues flags, List<ByteString> arguments) throws CtlFailure {
@@ -148,19 +130,22 @@ public final class KeyValueCommands {
       throw CtlFailure.badArguments(
           "`--keys-only` and `--count-only` cannot be set at the same time, choose one");
     }
-    switch (flags.text("consistency")) {
-      case "l" -> {}
-      case "s" -> request.setSerializable(true);
-      default ->
-          throw CtlFailure.badFeature(
-              "unknown consistency flag " + GoText.quote(flags.text("consistency")));
-    }
-    Range range = range("get", flags, arguments);
+    request.setSerializable(!isLinearizable(flags));
+    KeySpan range = range("get", flags, arguments);
     if (request.getSortTarget() == RangeRequest.SortTarget.KEY
         && request.getSortOrder() == RangeRequest.SortOrder.ASCEND) {
       request.setSortOrder(RangeRequest.SortOrder.NONE);
     }
-    return request.setKey(range.key()).setRangeEnd(range.end()).build();
+    return request.setKey(range.start()).setRangeEnd(range.end()).build();
+  }
+
+  static boolean isLinearizable(FlagValues flags) throws CtlFailure {
+    return switch (flags.text("consistency")) {
+      case "l" -> true;
+      case "s" -> false;
+      case String other ->
+          throw CtlFailure.badFeature("unknown consistency flag " + GoText.quote(other));
+    };
   }
 
   private static RangeRequest.SortOrder sortOrder(String text) throws CtlFailure {
@@ -185,12 +170,7 @@ public final class KeyValueCommands {
 
   static DeleteRangeRequest deleteRequest(FlagValues flags, List<ByteString> arguments)
       throws CtlFailure {
-    Range range = range("del", flags, arguments);
-    return DeleteRangeRequest.newBuilder()
-        .setKey(range.key())
-        .setRangeEnd(range.end())
-        .setPrevKv(flags.on("prev-kv"))
-        .build();
+    return range("del", flags, arguments).delete().setPrevKv(flags.on("prev-kv")).build();
   }
 
   static PutRequest putRequest(FlagValues flags, List<ByteString> arguments, InputStream input)
@@ -205,9 +185,9 @@ public final class KeyValueCommands {
     }
     if (arguments.size() > 2) {
       throw CtlFailure.badArguments(
-          "put command takes one key and one value (quote a value with blanks)");
+          "put command takes one key and one value (quote a value that contains spaces)");
     }
-    long lease = Invocation.leaseId(flags.text("lease"), "");
+    long lease = LeaseCommands.leaseId(flags.text("lease"), "");
     var request =
         PutRequest.newBuilder()
             .setKey(arguments.getFirst())
@@ -230,10 +210,7 @@ public final class KeyValueCommands {
     return value;
   }
 
-  /// The keys from `key` up to `end`; an empty end is one key, the byte 0 is no end.
-  record Range(ByteString key, ByteString end) {}
-
-  private static Range range(String command, FlagValues flags, List<ByteString> arguments)
+  private static KeySpan range(String command, FlagValues flags, List<ByteString> arguments)
       throws CtlFailure {
     if (flags.on("prefix") && flags.on("from-key")) {
       throw CtlFailure.badArguments(
@@ -243,33 +220,12 @@ public final class KeyValueCommands {
       throw CtlFailure.badArguments(
           command + " command needs one argument as key and an optional argument as range_end");
     }
-    ByteString key = arguments.getFirst();
+
     boolean open = flags.on("prefix") || flags.on("from-key");
     if (open && arguments.size() > 1) {
       throw CtlFailure.badArguments(
           "too many arguments, only accept one argument when `--prefix` or `--from-key` is set");
     }
-    if (flags.on("prefix")) {
-      return prefix(key);
-    }
-    if (flags.on("from-key")) {
-      return new Range(key.isEmpty() ? ZERO : key, ZERO);
-    }
-    return new Range(key, arguments.size() == 2 ? arguments.get(1) : ByteString.EMPTY);
-  }
-
-  /// All keys that begin with a prefix: its end is the prefix with its last byte raised.
-  static Range prefix(ByteString prefix) {
-    if (prefix.isEmpty()) {
-      return new Range(ZERO, ZERO);
-    }
-    for (int last = prefix.size() - 1; last >= 0; last--) {
-      if (prefix.byteAt(last) != (byte) 0xff) {
-        byte[] end = prefix.substring(0, last + 1).toByteArray();
-        end[last]++;
-        return new Range(prefix, ByteString.copyFrom(end));
-      }
-    }
-    return new Range(prefix, ZERO);
+    return KeySpan.of(arguments, flags.on("prefix"), flags.on("from-key"));
   }
 }

@@ -11,93 +11,59 @@ import io.kvorum.node.proto.etcd.LeaseGrantRequest;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.LeaseLeasesRequest;
 import io.kvorum.node.proto.etcd.LeaseRevokeRequest;
-import io.kvorum.node.proto.etcd.LeaseRevokeResponse;
 import io.kvorum.node.proto.etcd.LeaseTimeToLiveRequest;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 
-/// The commands around leases.
+/// The `lease` commands.
 public final class LeaseCommands {
 
-  public static final Subcommand GRANT =
-      new Subcommand(
-          "lease grant",
-          "TTL",
-          "create a lease of TTL seconds",
-          "",
-          List.of(),
-          LeaseCommands::grant);
-
-  public static final Subcommand REVOKE =
-      new Subcommand(
-          "lease revoke",
-          "LEASE",
-          "end a lease (id in hexadecimal) and remove its keys",
-          "",
-          List.of(),
-          LeaseCommands::revoke);
-
-  public static final Subcommand TIME_TO_LIVE =
-      new Subcommand(
-          "lease timetolive",
-          "LEASE",
-          "print what is left of a lease",
-          "",
-          List.of(FlagSpec.toggle("keys", "print the keys attached to it too")),
-          LeaseCommands::timeToLive);
-
-  public static final Subcommand LIST =
-      new Subcommand("lease list", "", "print all leases", "", List.of(), LeaseCommands::list);
-
-  public static final Subcommand KEEP_ALIVE =
-      new Subcommand(
-          "lease keep-alive",
-          "LEASE",
-          "renew a lease again and again, until it is gone",
-          "",
-          List.of(FlagSpec.toggle("once", "renew it once")),
-          LeaseCommands::keepAlive);
+  public static final List<Subcommand> ALL =
+      List.of(
+          Subcommand.of("lease grant TTL", "create a lease of TTL seconds", LeaseCommands::grant),
+          Subcommand.of(
+              "lease revoke LEASE",
+              "revoke a lease (hexadecimal ID) and delete its keys",
+              LeaseCommands::revoke),
+          Subcommand.of(
+              "lease timetolive LEASE",
+              "show the remaining time of a lease",
+              LeaseCommands::timeToLive,
+              FlagSpec.toggle("keys", "also list the attached keys")),
+          Subcommand.of("lease list", "list all leases", LeaseCommands::list),
+          Subcommand.of(
+              "lease keep-alive LEASE",
+              "keep renewing a lease",
+              LeaseCommands::keepAlive,
+              FlagSpec.toggle("once", "renew it once and exit")));
 
   private LeaseCommands() {}
 
   private static void grant(Invocation invocation) throws CtlFailure, IOException {
-    if (invocation.arguments().size() != 1) {
-      throw CtlFailure.badArguments("lease grant command needs TTL argument");
-    }
+    invocation.requireArguments(1, "lease grant command needs TTL argument");
     long seconds =
-        switch (GoText.integer(invocation.argument(0), 10)) {
-          case GoText.Parsed.Value value -> value.number();
-          case GoText.Parsed.Wrong wrong ->
-              throw CtlFailure.badArguments("bad TTL (" + wrong.why() + ")");
-        };
-    LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setTTL(seconds).build();
+        GoText.integer(
+            invocation.argument(0), 10, why -> CtlFailure.badArguments("bad TTL (" + why + ")"));
+    var request = LeaseGrantRequest.newBuilder().setTTL(seconds).build();
     try {
+      var lease = invocation.write(LeaseGrpc.getLeaseGrantMethod(), request);
       invocation.print(
-          new Printout.LeaseGrant(
-              invocation
-                  .client()
-                  .write(channel -> LeaseGrpc.newBlockingStub(channel).leaseGrant(request))));
+          lease, "lease %016x granted with TTL(%ds)".formatted(lease.getID(), lease.getTTL()));
     } catch (CtlFailure e) {
       throw wrapped(e, "failed to grant lease");
     }
   }
 
   private static void revoke(Invocation invocation) throws CtlFailure, IOException {
-    if (invocation.arguments().size() != 1) {
-      throw CtlFailure.badArguments("lease revoke command needs 1 argument");
-    }
-    long id = Invocation.leaseId(invocation.argument(0), "arg ");
-    LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
-    LeaseRevokeResponse response;
+    long id = leaseId(invocation, "lease revoke command needs 1 argument");
+    var request = LeaseRevokeRequest.newBuilder().setID(id).build();
     try {
-      response =
-          invocation
-              .client()
-              .write(channel -> LeaseGrpc.newBlockingStub(channel).leaseRevoke(request));
+      var response = invocation.write(LeaseGrpc.getLeaseRevokeMethod(), request);
+      invocation.print(response, "lease %016x revoked".formatted(id));
     } catch (CtlFailure e) {
       throw wrapped(e, "failed to revoke lease");
     }
-    invocation.print(new Printout.LeaseRevoke(id, response));
   }
 
   private static CtlFailure wrapped(CtlFailure failure, String what) {
@@ -107,38 +73,38 @@ public final class LeaseCommands {
   }
 
   private static void timeToLive(Invocation invocation) throws CtlFailure, IOException {
-    if (invocation.arguments().size() != 1) {
-      throw CtlFailure.badArguments("lease timetolive command needs lease ID as argument");
-    }
+    long id = leaseId(invocation, "lease timetolive command needs lease ID as argument");
     boolean keys = invocation.flags().on("keys");
-    LeaseTimeToLiveRequest request =
-        LeaseTimeToLiveRequest.newBuilder()
-            .setID(Invocation.leaseId(invocation.argument(0), "arg "))
-            .setKeys(keys)
-            .build();
-    invocation.print(
-        new Printout.LeaseTimeToLive(
-            invocation
-                .client()
-                .read(channel -> LeaseGrpc.newBlockingStub(channel).leaseTimeToLive(request)),
-            keys));
+    var request = LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build();
+    var response = invocation.read(LeaseGrpc.getLeaseTimeToLiveMethod(), request);
+    invocation.print(new Printout.LeaseTimeToLive(response, keys));
   }
 
   private static void list(Invocation invocation) throws CtlFailure, IOException {
-    invocation.print(
-        new Printout.LeaseList(
-            invocation
-                .client()
-                .read(channel ->
-                    LeaseGrpc.newBlockingStub(channel)
-                        .leaseLeases(LeaseLeasesRequest.getDefaultInstance()))));
+    var request = LeaseLeasesRequest.getDefaultInstance();
+    var response = invocation.read(LeaseGrpc.getLeaseLeasesMethod(), request);
+    var lines = new ArrayList<>(List.of("found " + response.getLeasesCount() + " leases"));
+    response.getLeasesList().forEach(lease -> lines.add("%016x".formatted(lease.getID())));
+    invocation.print(response, lines);
   }
 
   private static void keepAlive(Invocation invocation) throws CtlFailure, IOException {
-    if (invocation.arguments().size() != 1) {
-      throw CtlFailure.badArguments("lease keep-alive command needs lease ID as argument");
-    }
-    long id = Invocation.leaseId(invocation.argument(0), "arg ");
+    long id = leaseId(invocation, "lease keep-alive command needs lease ID as argument");
     new LeaseRenewer(invocation, invocation.client(), id).run();
+  }
+
+  private static long leaseId(Invocation invocation, String ifMissing) throws CtlFailure {
+    invocation.requireArguments(1, ifMissing);
+    return leaseId(invocation.argument(0), "arg ");
+  }
+
+  /// Parses a hexadecimal lease ID. `source` goes into etcdctl's error message.
+  static long leaseId(String text, String source) throws CtlFailure {
+    return GoText.integer(
+        text,
+        16,
+        why ->
+            CtlFailure.badArguments(
+                "bad lease ID " + source + "(" + why + "), expecting ID in Hex"));
   }
 }

@@ -8,7 +8,6 @@ import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.ExitStatus;
-import io.kvorum.node.ctl.format.Printout;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
@@ -19,8 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/// Renews one lease over a stream, every third of its time, moving to the next endpoint when one
-/// fails, until the lease is gone.
+/// Renews one lease at a third of its TTL until it expires or is revoked, with endpoint failover.
 final class LeaseRenewer {
 
   /// One request is answered before the next is sent.
@@ -28,7 +26,7 @@ final class LeaseRenewer {
 
   private static final Duration RECONNECT_PAUSE = Duration.ofMillis(500);
 
-  /// What the stream brings.
+  /// An event of the keep-alive stream.
   private sealed interface Signal {
     record Renewed(LeaseKeepAliveResponse response) implements Signal {}
 
@@ -53,7 +51,7 @@ final class LeaseRenewer {
       if (response.getTTL() <= 0) {
         throw CtlFailure.of(ExitStatus.BAD_CONNECTION, "etcdserver: requested lease not found");
       }
-      invocation.print(new Printout.LeaseKeepAlive(response));
+      print(response);
       return;
     }
     @Nullable LeaseKeepAliveResponse response = renewForever();
@@ -63,11 +61,11 @@ final class LeaseRenewer {
       response = renewForever();
     }
     if (invocation.plain()) {
-      invocation.console().output().line("lease %016x expired or revoked.".formatted(id));
+      invocation.println("lease %016x expired or revoked.".formatted(id));
     }
   }
 
-  /// One renewal within the time a command may take.
+  /// Renews the lease once, within the command timeout.
   LeaseKeepAliveResponse once() throws CtlFailure, ConsoleOutput.Closed {
     long end = System.nanoTime() + invocation.settings().commandTimeout().toNanos();
     Status last = Status.DEADLINE_EXCEEDED;
@@ -91,10 +89,8 @@ final class LeaseRenewer {
       }
     }
     if (last.getCode() == Status.Code.UNAVAILABLE) {
-      invocation
-          .console()
-          .errors()
-          .line("endpoint " + client.endpoint().text() + ": " + RpcErrors.connectionText(last));
+      invocation.printError(
+          "endpoint " + client.endpoint().text() + ": " + RpcErrors.connectionText(last));
     }
     throw CtlFailure.of(ExitStatus.BAD_CONNECTION, "context deadline exceeded");
   }
@@ -118,12 +114,17 @@ final class LeaseRenewer {
             requests.onCompleted();
             return response;
           }
-          invocation.print(new Printout.LeaseKeepAlive(response));
+          print(response);
           invocation.console().output().flush();
           LockSupport.parkNanos(Duration.ofSeconds(response.getTTL()).toNanos() / 3);
         }
       }
     }
+  }
+
+  private void print(LeaseKeepAliveResponse lease) throws CtlFailure, ConsoleOutput.Closed {
+    invocation.print(
+        lease, "lease %016x keepalived with TTL(%d)".formatted(lease.getID(), lease.getTTL()));
   }
 
   private static boolean retriable(Status status) {
@@ -162,8 +163,7 @@ final class LeaseRenewer {
       Signal signal = signals.poll(nanos, TimeUnit.NANOSECONDS);
       return signal == null ? new Signal.Ended(Status.UNAVAILABLE) : signal;
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw CtlFailure.of(ExitStatus.INTERRUPTED, "interrupted");
+      throw CtlFailure.interrupted();
     }
   }
 }

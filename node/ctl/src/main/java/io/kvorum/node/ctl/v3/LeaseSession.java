@@ -18,13 +18,13 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// What a command holds for as long as it runs: a lease that is renewed behind its back, and given
-/// back at its end, be that a signal's doing.
+/// A lease that is renewed in the background while a command runs, and revoked when the command
+/// finishes or is interrupted.
 final class LeaseSession implements AutoCloseable {
 
   private static final Duration RECONNECT_PAUSE = Duration.ofMillis(100);
 
-  /// Why there is nothing to wait for any more.
+  /// Why the session ended.
   enum End {
     SIGNAL,
     LEASE_LOST
@@ -46,17 +46,17 @@ final class LeaseSession implements AutoCloseable {
     this.renewer = Thread.ofVirtual().unstarted(this::renew);
   }
 
-  /// Takes a lease for the thread that calls.
+  /// Grants a lease. The calling thread is interrupted when the session ends.
   static LeaseSession begin(Invocation invocation, long ttlSeconds) throws CtlFailure, IOException {
-    LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
+    var request = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
     Client client = invocation.client();
-    var granted = client.write(channel -> LeaseGrpc.newBlockingStub(channel).leaseGrant(request));
-    var holding =
+    var granted = client.write(LeaseGrpc.getLeaseGrantMethod(), request);
+    var session =
         new LeaseSession(
             invocation, client.of(client.endpoints()), granted.getID(), granted.getTTL());
-    ShutdownSignals.listen(() -> holding.end(End.SIGNAL));
-    holding.renewer.start();
-    return holding;
+    ShutdownSignals.listen(() -> session.end(End.SIGNAL));
+    session.renewer.start();
+    return session;
   }
 
   long lease() {
@@ -68,7 +68,7 @@ final class LeaseSession implements AutoCloseable {
     holder.interrupt();
   }
 
-  /// Renews every third of the lease's life; one that was not renewed for its whole life is lost.
+  /// Renews at a third of the TTL. The lease is lost after a whole TTL without a renewal.
   private void renew() {
     long renewed = System.nanoTime();
     while (!Thread.currentThread().isInterrupted()) {
@@ -88,9 +88,9 @@ final class LeaseSession implements AutoCloseable {
     }
   }
 
-  /// Makes a call that may wait for long, at one endpoint after the other.
+  /// Makes a blocking call without a deadline, with endpoint failover.
   ///
-  /// @throws Failure when it is refused, or when a signal or the end of the lease comes first
+  /// @throws CtlFailure if the call is rejected or the session ends first
   <T> T await(Function<Channel, T> call) throws CtlFailure, IOException {
     while (true) {
       try {
@@ -100,15 +100,15 @@ final class LeaseSession implements AutoCloseable {
         if (why != null) {
           throw CtlFailure.error(why == End.SIGNAL ? "context canceled" : "session expired");
         }
-        turnAway(e);
+        failOver(e);
       }
     }
   }
 
-  /// After a call that broke, turns to the next endpoint.
+  /// Switches to the next endpoint after a failed call.
   ///
-  /// @throws Failure when another endpoint would say the same
-  void turnAway(StatusRuntimeException broken) throws CtlFailure, IOException {
+  /// @throws CtlFailure if the error is not retriable
+  void failOver(StatusRuntimeException broken) throws CtlFailure, IOException {
     if (broken.getStatus().getCode() != Status.Code.UNAVAILABLE) {
       throw CtlFailure.error(RpcErrors.text(broken.getStatus()));
     }
@@ -116,7 +116,7 @@ final class LeaseSession implements AutoCloseable {
     invocation.client().next();
   }
 
-  boolean holds() {
+  boolean isAlive() {
     return end == null;
   }
 
@@ -130,18 +130,16 @@ final class LeaseSession implements AutoCloseable {
     return why;
   }
 
-  /// Revokes the lease, which deletes what hangs on it.
+  /// Revokes the lease, which deletes its keys.
   @Override
   public void close() throws CtlFailure, IOException {
     renewer.interrupt();
-    // The interrupt has done its work, and giving back must not be cut short by it.
+    // Clear the interrupt flag, or it would cancel the revocation.
     boolean _ = Thread.interrupted();
     try {
       if (end != End.LEASE_LOST) {
-        LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(lease).build();
-        invocation
-            .client()
-            .write(channel -> LeaseGrpc.newBlockingStub(channel).leaseRevoke(request));
+        var request = LeaseRevokeRequest.newBuilder().setID(lease).build();
+        invocation.write(LeaseGrpc.getLeaseRevokeMethod(), request);
       }
     } finally {
       renewals.close();

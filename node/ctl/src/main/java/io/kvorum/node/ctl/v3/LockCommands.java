@@ -22,40 +22,33 @@ import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.lock.LockGrpc;
 import io.kvorum.node.proto.lock.LockRequest;
 import io.kvorum.node.proto.lock.LockResponse;
-import java.io.File;
 import java.io.IOException;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 
-/// Locks and elections, held as long as the command runs.
+/// `lock` and `elect`. The lock or leadership is held while the command runs.
 public final class LockCommands {
 
-  public static final Subcommand LOCK =
-      new Subcommand(
-          "lock",
-          "NAME [COMMAND ...]",
-          "hold a lock while COMMAND runs, or until interrupted",
-          """
-          COMMAND finds ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment, and its exit code is
-          ours. Its own flags stand behind --.\
-          """,
-          List.of(
-              new FlagSpec(
-                  "ttl",
-                  FlagSpec.NO_LETTER,
-                  FlagSpec.Kind.NUMBER,
-                  "10",
-                  "seconds after which the lock of a process that died is free")),
-          LockCommands::lock);
-
-  public static final Subcommand ELECT =
-      new Subcommand(
-          "elect",
-          "NAME [PROPOSAL]",
-          "lead until interrupted, or watch who leads",
-          "",
-          List.of(FlagSpec.toggle("listen", "print each leader").withLetter('l')),
-          LockCommands::elect);
+  public static final List<Subcommand> ALL =
+      List.of(
+          Subcommand.of(
+                  "lock NAME [COMMAND ...]",
+                  "hold a lock while COMMAND runs, or until interrupted",
+                  LockCommands::lock,
+                  FlagSpec.number(
+                      "ttl", 10, "seconds until the lock is released if this process dies"))
+              .withDetails(
+                  """
+                  COMMAND gets ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment, and lock exits with
+                  its exit code. If COMMAND has flags, write -- before it.
+                  """),
+          Subcommand.of(
+              "elect NAME [PROPOSAL]",
+              "campaign in an election and lead until interrupted, or observe it",
+              LockCommands::elect,
+              FlagSpec.toggle("listen", "observe the election and print each leader")
+                  .withLetter('l')));
 
   private static final long ELECTION_TTL_SECONDS = 60;
 
@@ -69,15 +62,14 @@ public final class LockCommands {
     List<String> command = invocation.argumentTexts();
     ByteString name = invocation.arguments().getFirst();
     ExitStatus code = ExitStatus.OK;
-    try (var holding = LeaseSession.begin(invocation, invocation.flags().number("ttl"))) {
-      LockRequest request =
-          LockRequest.newBuilder().setName(name).setLease(holding.lease()).build();
-      LockResponse lock = holding.await(channel -> LockGrpc.newBlockingStub(channel).lock(request));
+    try (var session = LeaseSession.begin(invocation, invocation.flags().number("ttl"))) {
+      var request = LockRequest.newBuilder().setName(name).setLease(session.lease()).build();
+      LockResponse lock = session.await(channel -> LockGrpc.newBlockingStub(channel).lock(request));
       if (command.size() > 1) {
         code = run(command.subList(1, command.size()), lock, invocation.console());
       } else {
         show(invocation, lock.getKey(), "lock lost on init");
-        if (holding.awaitEnd() == LeaseSession.End.LEASE_LOST) {
+        if (session.awaitEnd() == LeaseSession.End.LEASE_LOST) {
           throw CtlFailure.error("session expired");
         }
       }
@@ -89,11 +81,14 @@ public final class LockCommands {
 
   private static ExitStatus run(List<String> command, LockResponse lock, Console console)
       throws CtlFailure, IOException {
-    var builder = new ProcessBuilder(command).redirectInput(new File("/dev/null"));
-    builder.environment().put("ETCD_LOCK_KEY", lock.getKey().toStringUtf8());
-    builder.environment().put("ETCD_LOCK_REV", Long.toString(lock.getHeader().getRevision()));
+    var environment =
+        Map.of(
+            "ETCD_LOCK_KEY",
+            lock.getKey().toStringUtf8(),
+            "ETCD_LOCK_REV",
+            Long.toString(lock.getHeader().getRevision()));
     try {
-      return new ExitStatus(ChildProcess.run(builder, console));
+      return new ExitStatus(ChildProcess.run(command, environment, console));
     } catch (ChildProcess.CannotStart e) {
       throw CtlFailure.error(
           "exec: " + GoText.quote(command.getFirst()) + ": executable file not found in $PATH");
@@ -103,13 +98,12 @@ public final class LockCommands {
   /// Prints the key that is held.
   private static void show(Invocation invocation, ByteString key, String lost)
       throws CtlFailure, IOException {
-    RangeRequest request = RangeRequest.newBuilder().setKey(key).build();
-    RangeResponse found =
-        invocation.client().read(channel -> KVGrpc.newBlockingStub(channel).range(request));
+    var request = RangeRequest.newBuilder().setKey(key).build();
+    RangeResponse found = invocation.read(KVGrpc.getRangeMethod(), request);
     if (found.getKvsCount() == 0) {
       throw CtlFailure.error(lost);
     }
-    invocation.print(new Printout.Get(found, false));
+    invocation.print(new Printout.KeyValues(found));
     invocation.console().output().flush();
   }
 
@@ -126,40 +120,40 @@ public final class LockCommands {
     if (arguments.size() == 2 && listens) {
       throw CtlFailure.badArguments("proposal given but -l is set");
     }
-    try (var holding = LeaseSession.begin(invocation, ELECTION_TTL_SECONDS)) {
+    try (var session = LeaseSession.begin(invocation, ELECTION_TTL_SECONDS)) {
       if (listens) {
-        LeaderRequest request = LeaderRequest.newBuilder().setName(arguments.getFirst()).build();
-        listen(invocation, holding, request);
+        var request = LeaderRequest.newBuilder().setName(arguments.getFirst()).build();
+        listen(invocation, session, request);
       } else {
-        campaign(invocation, holding, arguments.getFirst(), arguments.getLast());
+        campaign(invocation, session, arguments.getFirst(), arguments.getLast());
       }
     }
   }
 
   private static void campaign(
-      Invocation invocation, LeaseSession holding, ByteString name, ByteString proposal)
+      Invocation invocation, LeaseSession session, ByteString name, ByteString proposal)
       throws CtlFailure, IOException {
-    CampaignRequest request =
+    var request =
         CampaignRequest.newBuilder()
             .setName(name)
-            .setLease(holding.lease())
+            .setLease(session.lease())
             .setValue(proposal)
             .build();
     LeaderKey place =
-        holding
+        session
             .await(channel -> ElectionGrpc.newBlockingStub(channel).campaign(request))
             .getLeader();
     show(invocation, place.getKey(), "elect: session expired");
-    if (holding.awaitEnd() == LeaseSession.End.LEASE_LOST) {
+    if (session.awaitEnd() == LeaseSession.End.LEASE_LOST) {
       throw CtlFailure.error("elect: session expired");
     }
   }
 
   /// Prints leaders until a signal comes. A stream that breaks is opened again elsewhere.
-  private static void listen(Invocation invocation, LeaseSession holding, LeaderRequest request)
+  private static void listen(Invocation invocation, LeaseSession session, LeaderRequest request)
       throws CtlFailure, IOException {
     long printed = 0;
-    while (holding.holds()) {
+    while (session.isAlive()) {
       Iterator<LeaderResponse> leaders =
           ElectionGrpc.newBlockingStub(invocation.client().stream()).observe(request);
       try {
@@ -171,12 +165,12 @@ public final class LockCommands {
           }
         }
       } catch (StatusRuntimeException broken) {
-        if (holding.holds()) {
-          holding.turnAway(broken);
+        if (session.isAlive()) {
+          session.failOver(broken);
         }
       }
     }
-    if (holding.awaitEnd() == LeaseSession.End.LEASE_LOST) {
+    if (session.awaitEnd() == LeaseSession.End.LEASE_LOST) {
       throw CtlFailure.error("elect lost");
     }
   }
@@ -184,7 +178,7 @@ public final class LockCommands {
   private static void print(Invocation invocation, LeaderResponse leader)
       throws CtlFailure, IOException {
     var found = RangeResponse.newBuilder().setHeader(leader.getHeader()).addKvs(leader.getKv());
-    invocation.print(new Printout.Get(found.build(), false));
+    invocation.print(new Printout.KeyValues(found.build()));
     invocation.console().output().flush();
   }
 }

@@ -1,173 +1,169 @@
 package io.kvorum.node.ctl.v3;
 
 import io.kvorum.node.ctl.client.Client;
-import io.kvorum.node.ctl.client.ClientEndpoint;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.console.Console;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.GoText;
-import io.kvorum.node.ctl.format.Printout;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmResponse;
 import io.kvorum.node.proto.etcd.DefragmentRequest;
+import io.kvorum.node.proto.etcd.DowngradeRequest;
+import io.kvorum.node.proto.etcd.DowngradeRequest.DowngradeAction;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.MoveLeaderRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.Locale;
 
-/// move-leader, alarms, defrag and version.
+/// `move-leader`, `alarm`, `defrag`, `downgrade` and `version`.
 public final class MaintenanceCommands {
 
-  /// The etcd release whose commands and outputs this client speaks.
+  /// The etcdctl release that this client is compatible with.
   public static final String ETCD_VERSION = "3.6.11";
 
   static final String API_VERSION = "3.6";
 
-  public static final Subcommand MOVE_LEADER =
-      new Subcommand(
-          "move-leader",
-          "MEMBER",
-          "hand leadership over to a member (id in hexadecimal)",
-          "The leader must be among --endpoints.",
-          List.of(),
-          MaintenanceCommands::moveLeader);
-
-  public static final Subcommand ALARM_LIST =
-      new Subcommand(
-          "alarm list", "", "print the alarms", "", List.of(), MaintenanceCommands::alarms);
-
-  public static final Subcommand ALARM_DISARM =
-      new Subcommand(
-          "alarm disarm",
-          "",
-          "switch all alarms off and print them",
-          "Free space first: an alarm whose cause is still there comes back.",
-          List.of(),
-          MaintenanceCommands::disarm);
-
-  public static final Subcommand DEFRAGMENT =
-      new Subcommand(
-          "defrag",
-          "",
-          "let each endpoint give back the space that its files no longer need",
-          "Members go on serving meanwhile.",
-          List.of(EndpointCommands.CLUSTER),
-          MaintenanceCommands::defragment);
+  public static final List<Subcommand> ALL =
+      List.of(
+          Subcommand.of(
+                  "move-leader ID",
+                  "transfer leadership to a member (hexadecimal ID)",
+                  MaintenanceCommands::moveLeader)
+              .withDetails("--endpoints must include the current leader."),
+          Subcommand.of("alarm list", "list the active alarms", MaintenanceCommands::alarms),
+          Subcommand.of(
+                  "alarm disarm", "disarm all alarms and list them", MaintenanceCommands::disarm)
+              .withDetails(
+                  "Fix the cause first (for NOSPACE, free some space), or the alarm is raised again."),
+          Subcommand.of(
+                  "defrag",
+                  "release the unused disk space of each endpoint",
+                  MaintenanceCommands::defragment,
+                  EndpointCommands.CLUSTER)
+              .withDetails("Members keep serving requests during defragmentation."),
+          Subcommand.of(
+              "downgrade validate VERSION",
+              "check whether the cluster can be downgraded to a version",
+              invocation -> downgrade(invocation, DowngradeAction.VALIDATE)),
+          Subcommand.of(
+              "downgrade enable VERSION",
+              "start a downgrade to a version",
+              invocation -> downgrade(invocation, DowngradeAction.ENABLE)),
+          Subcommand.of(
+              "downgrade cancel",
+              "cancel the downgrade",
+              invocation -> downgrade(invocation, DowngradeAction.CANCEL)));
 
   public static final Subcommand VERSION =
-      new Subcommand(
-          "version", "", "print the versions", "", List.of(), MaintenanceCommands::version);
+      Subcommand.of("version", "print the etcdctl and API versions", MaintenanceCommands::version);
 
   private MaintenanceCommands() {}
 
   private static void moveLeader(Invocation invocation) throws CtlFailure, IOException {
-    if (invocation.arguments().size() != 1) {
-      throw CtlFailure.badArguments("move-leader command needs 1 argument");
-    }
-    long target =
-        switch (GoText.unsigned(invocation.argument(0), 16)) {
-          case GoText.Parsed.Value value -> value.number();
-          case GoText.Parsed.Wrong wrong -> throw CtlFailure.badArguments(wrong.why());
-        };
-    MoveLeaderRequest request = MoveLeaderRequest.newBuilder().setTargetID(target).build();
+    invocation.requireArguments(1, "move-leader command needs 1 argument");
+    long target = GoText.unsigned(invocation.argument(0), 16, CtlFailure::badArguments);
+    var request = MoveLeaderRequest.newBuilder().setTargetID(target).build();
     for (Client client : invocation.client().each()) {
       StatusResponse status = EndpointCommands.status(client);
       long member = status.getHeader().getMemberId();
       if (status.getLeader() == member) {
+        var response = client.write(MaintenanceGrpc.getMoveLeaderMethod(), request);
         invocation.print(
-            new Printout.MoveLeader(
-                member,
-                target,
-                client.write(
-                    channel -> MaintenanceGrpc.newBlockingStub(channel).moveLeader(request))));
+            response, "Leadership transferred from %x to %x".formatted(member, target));
         return;
       }
     }
     throw CtlFailure.badArguments(
-        "no leader endpoint given at ["
-            + invocation.client().endpoints().stream()
-                .map(ClientEndpoint::text)
-                .collect(Collectors.joining(" "))
-            + "]");
+        "no leader endpoint given at " + invocation.client().describeEndpoints());
   }
 
   private static void alarms(Invocation invocation) throws CtlFailure, IOException {
-    if (!invocation.arguments().isEmpty()) {
-      throw CtlFailure.badArguments("alarm list command accepts no arguments");
-    }
-    invocation.print(new Printout.Alarms(alarms(invocation.client())));
+    invocation.requireArguments(0, "alarm list command accepts no arguments");
+    print(invocation, alarms(invocation.client()));
   }
 
-  private static AlarmResponse alarms(Client client) throws CtlFailure, IOException {
-    AlarmRequest request =
-        AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.GET).build();
-    return client.read(channel -> MaintenanceGrpc.newBlockingStub(channel).alarm(request));
+  static AlarmResponse alarms(Client client) throws CtlFailure, IOException {
+    var request = AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.GET).build();
+    return client.read(MaintenanceGrpc.getAlarmMethod(), request);
   }
 
   private static void disarm(Invocation invocation) throws CtlFailure, IOException {
-    if (!invocation.arguments().isEmpty()) {
-      throw CtlFailure.badArguments("alarm disarm command accepts no arguments");
-    }
+    invocation.requireArguments(0, "alarm disarm command accepts no arguments");
     var disarmed = AlarmResponse.newBuilder();
     for (AlarmMember alarm : alarms(invocation.client()).getAlarmsList()) {
-      AlarmRequest request =
+      var request =
           AlarmRequest.newBuilder()
               .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
               .setMemberID(alarm.getMemberID())
               .setAlarm(alarm.getAlarm())
               .build();
       disarmed.addAllAlarms(
-          invocation
-              .client()
-              .write(channel -> MaintenanceGrpc.newBlockingStub(channel).alarm(request))
-              .getAlarmsList());
+          invocation.write(MaintenanceGrpc.getAlarmMethod(), request).getAlarmsList());
     }
-    invocation.print(new Printout.Alarms(disarmed.build()));
+    print(invocation, disarmed.build());
+  }
+
+  private static void print(Invocation invocation, AlarmResponse alarms)
+      throws CtlFailure, IOException {
+    var lines = new ArrayList<String>();
+    for (AlarmMember alarm : alarms.getAlarmsList()) {
+      String member = Long.toUnsignedString(alarm.getMemberID());
+      lines.add("memberID:%s alarm:%s ".formatted(member, alarm.getAlarm().name()));
+    }
+    invocation.print(alarms, lines);
   }
 
   private static void defragment(Invocation invocation) throws CtlFailure, IOException {
     boolean failed = false;
     for (Client client : EndpointCommands.clients(invocation)) {
-      failed |= !defragmented(client, invocation.console());
+      if (defragment(client, invocation)) {
+        invocation.println("Finished defragmenting etcd member[" + client.endpoint().text() + "]");
+      } else {
+        failed = true;
+      }
     }
     if (failed) {
       throw CtlFailure.error("");
     }
   }
 
-  /// Defragments at one endpoint and says how it went.
-  static boolean defragmented(Client client, Console console) throws IOException {
-    boolean done = defragmentedQuietly(client, console);
-    if (done) {
-      String endpoint = client.endpoint().text();
-      console.output().line("Finished defragmenting etcd member[" + endpoint + "]");
-    }
-    return done;
-  }
-
-  /// Defragments at one endpoint and says only when it failed.
-  static boolean defragmentedQuietly(Client client, Console console) throws IOException {
+  /// Defragments one endpoint. Prints the error and returns false if that fails.
+  static boolean defragment(Client client, Invocation invocation) throws IOException {
     String endpoint = client.endpoint().text();
     try {
       var _ =
-          client.write(channel ->
-              MaintenanceGrpc.newBlockingStub(channel)
-                  .defragment(DefragmentRequest.getDefaultInstance()));
+          client.write(
+              MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance());
       return true;
     } catch (CtlFailure e) {
-      console
-          .errors()
-          .line("Failed to defragment etcd member[%s] (%s)".formatted(endpoint, e.text()));
+      invocation.printError(
+          "Failed to defragment etcd member[%s] (%s)".formatted(endpoint, e.text()));
       return false;
     }
   }
 
+  private static void downgrade(Invocation invocation, DowngradeAction action)
+      throws CtlFailure, IOException {
+    int wanted = action == DowngradeAction.CANCEL ? 0 : 1;
+    if (invocation.arguments().size() < wanted) {
+      throw CtlFailure.badArguments("TARGET_VERSION not provided");
+    }
+    invocation.requireArguments(wanted, "too many arguments");
+    String version = wanted == 0 ? "" : invocation.argument(0);
+    var request = DowngradeRequest.newBuilder().setAction(action).setVersion(version).build();
+    var response = invocation.write(MaintenanceGrpc.getDowngradeMethod(), request);
+    String what = action.name().toLowerCase(Locale.ROOT);
+    invocation.print(
+        response,
+        "Downgrade %s success, cluster version %s".formatted(what, response.getVersion()));
+  }
+
   private static void version(Invocation invocation) throws IOException {
-    invocation.console().output().line("etcdctl version: " + ETCD_VERSION);
-    invocation.console().output().line("API version: " + API_VERSION);
+    invocation.println("etcdctl version: " + ETCD_VERSION);
+    invocation.println("API version: " + API_VERSION);
   }
 }

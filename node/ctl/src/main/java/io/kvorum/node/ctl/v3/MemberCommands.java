@@ -13,9 +13,11 @@ import io.kvorum.node.proto.etcd.Member;
 import io.kvorum.node.proto.etcd.MemberAddRequest;
 import io.kvorum.node.proto.etcd.MemberAddResponse;
 import io.kvorum.node.proto.etcd.MemberListRequest;
+import io.kvorum.node.proto.etcd.MemberListResponse;
 import io.kvorum.node.proto.etcd.MemberPromoteRequest;
 import io.kvorum.node.proto.etcd.MemberRemoveRequest;
 import io.kvorum.node.proto.etcd.MemberUpdateRequest;
+import io.kvorum.node.proto.etcd.ResponseHeader;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -24,81 +26,45 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/// The commands that show and change who belongs to the cluster.
+/// The `member` commands.
 public final class MemberCommands {
 
   private static final FlagSpec PEER_URLS =
-      FlagSpec.text(
-          "peer-urls", "", "where the others reach it: http://host:2380, comma-separated");
+      FlagSpec.text("peer-urls", "", "comma-separated peer URLs, such as http://host:2380");
   private static final Pattern HOST_AND_PORT = Pattern.compile(".+:\\d+");
   private static final Set<String> SCHEMES = Set.of("http", "https", "unix", "unixs");
 
-  public static final Subcommand LIST =
-      new Subcommand(
-          "member list",
-          "",
-          "print the members",
-          "",
-          List.of(
-              FlagSpec.text("consistency", "l", "l: linearizable, s: what the asked member has")),
-          MemberCommands::list);
-
-  public static final Subcommand ADD =
-      new Subcommand(
-          "member add",
-          "NAME",
-          "announce a new member, and print the settings to start it with",
-          "",
-          List.of(PEER_URLS, FlagSpec.toggle("learner", "add it without a vote")),
-          MemberCommands::add);
-
-  public static final Subcommand REMOVE =
-      new Subcommand(
-          "member remove",
-          "MEMBER",
-          "remove a member (id in hexadecimal)",
-          "",
-          List.of(),
-          MemberCommands::remove);
-
-  public static final Subcommand UPDATE =
-      new Subcommand(
-          "member update",
-          "MEMBER",
-          "change where a member is reached",
-          "",
-          List.of(PEER_URLS),
-          MemberCommands::update);
-
-  public static final Subcommand PROMOTE =
-      new Subcommand(
-          "member promote",
-          "MEMBER",
-          "give a learner its vote",
-          "",
-          List.of(),
-          MemberCommands::promote);
+  public static final List<Subcommand> ALL =
+      List.of(
+          Subcommand.of(
+              "member list",
+              "list the members",
+              MemberCommands::list,
+              KeyValueCommands.CONSISTENCY),
+          Subcommand.of(
+              "member add NAME",
+              "add a member and print the settings to start it with",
+              MemberCommands::add,
+              PEER_URLS,
+              FlagSpec.toggle("learner", "add it as a learner (non-voting member)")),
+          Subcommand.of(
+              "member remove ID", "remove a member (hexadecimal ID)", MemberCommands::remove),
+          Subcommand.of(
+              "member update ID", "change a member's peer URLs", MemberCommands::update, PEER_URLS),
+          Subcommand.of(
+              "member promote ID", "promote a learner to a voter", MemberCommands::promote));
 
   private MemberCommands() {}
 
   private static void list(Invocation invocation) throws CtlFailure, IOException {
-    boolean linearizable =
-        switch (invocation.flags().text("consistency")) {
-          case "l" -> true;
-          case "s" -> false;
-          default ->
-              throw CtlFailure.badFeature(
-                  "unknown consistency flag "
-                      + GoText.quote(invocation.flags().text("consistency")));
-        };
+    boolean linearizable = KeyValueCommands.isLinearizable(invocation.flags());
     invocation.print(new Printout.MemberList(list(invocation.client(), linearizable)));
   }
 
-  static io.kvorum.node.proto.etcd.MemberListResponse list(Client client, boolean linearizable)
+  static MemberListResponse list(Client client, boolean linearizable)
       throws CtlFailure, ConsoleOutput.Closed {
-    MemberListRequest request =
-        MemberListRequest.newBuilder().setLinearizable(linearizable).build();
-    return client.read(channel -> ClusterGrpc.newBlockingStub(channel).memberList(request));
+    var request = MemberListRequest.newBuilder().setLinearizable(linearizable).build();
+    return client.read(ClusterGrpc.getMemberListMethod(), request);
   }
 
   private static void add(Invocation invocation) throws CtlFailure, IOException {
@@ -109,16 +75,14 @@ public final class MemberCommands {
       throw CtlFailure.badArguments("too many arguments");
     }
     String urls = peerUrls(invocation);
-    MemberAddRequest request =
+    var request =
         MemberAddRequest.newBuilder()
             .addAllPeerURLs(checked(urls))
             .setIsLearner(invocation.flags().on("learner"))
             .build();
-    MemberAddResponse response =
-        invocation
-            .client()
-            .write(channel -> ClusterGrpc.newBlockingStub(channel).memberAdd(request));
-    invocation.print(new Printout.MemberAdd(response));
+    MemberAddResponse response = invocation.write(ClusterGrpc.getMemberAddMethod(), request);
+    invocation.print(
+        response, changed(response.getMember().getID(), "added to", response.getHeader()));
     if (invocation.plain()) {
       printSettings(invocation, response, urls);
     }
@@ -144,51 +108,39 @@ public final class MemberCommands {
 
   private static void remove(Invocation invocation) throws CtlFailure, IOException {
     long id = memberId(invocation);
-    MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(id).build();
-    invocation.print(
-        new Printout.MemberRemove(
-            id,
-            invocation
-                .client()
-                .write(channel -> ClusterGrpc.newBlockingStub(channel).memberRemove(request))));
+    var request = MemberRemoveRequest.newBuilder().setID(id).build();
+    var response = invocation.write(ClusterGrpc.getMemberRemoveMethod(), request);
+    invocation.print(response, changed(id, "removed from", response.getHeader()));
   }
 
   private static void update(Invocation invocation) throws CtlFailure, IOException {
     long id = memberId(invocation);
-    MemberUpdateRequest request =
+    var request =
         MemberUpdateRequest.newBuilder()
             .setID(id)
             .addAllPeerURLs(checked(peerUrls(invocation)))
             .build();
-    invocation.print(
-        new Printout.MemberUpdate(
-            id,
-            invocation
-                .client()
-                .write(channel -> ClusterGrpc.newBlockingStub(channel).memberUpdate(request))));
+    var response = invocation.write(ClusterGrpc.getMemberUpdateMethod(), request);
+    invocation.print(response, changed(id, "updated in", response.getHeader()));
   }
 
   private static void promote(Invocation invocation) throws CtlFailure, IOException {
     long id = memberId(invocation);
-    MemberPromoteRequest request = MemberPromoteRequest.newBuilder().setID(id).build();
-    invocation.print(
-        new Printout.MemberPromote(
-            id,
-            invocation
-                .client()
-                .write(channel -> ClusterGrpc.newBlockingStub(channel).memberPromote(request))));
+    var request = MemberPromoteRequest.newBuilder().setID(id).build();
+    var response = invocation.write(ClusterGrpc.getMemberPromoteMethod(), request);
+    invocation.print(response, changed(id, "promoted in", response.getHeader()));
   }
 
   private static long memberId(Invocation invocation) throws CtlFailure {
-    if (invocation.arguments().size() != 1) {
-      throw CtlFailure.badArguments("member ID is not provided");
-    }
-    return switch (GoText.unsigned(invocation.argument(0), 16)) {
-      case GoText.Parsed.Value value -> value.number();
-      case GoText.Parsed.Wrong wrong ->
-          throw CtlFailure.badArguments(
-              "bad member ID arg (" + wrong.why() + "), expecting ID in Hex");
-    };
+    invocation.requireArguments(1, "member ID is not provided");
+    return GoText.unsigned(
+        invocation.argument(0),
+        16,
+        why -> CtlFailure.badArguments("bad member ID arg (" + why + "), expecting ID in Hex"));
+  }
+
+  private static String changed(long member, String how, ResponseHeader header) {
+    return "Member %16x %s cluster %16x".formatted(member, how, header.getClusterId());
   }
 
   private static String peerUrls(Invocation invocation) throws CtlFailure {
@@ -199,7 +151,7 @@ public final class MemberCommands {
     return urls;
   }
 
-  /// The URLs, each with a known scheme, a host, a port and no path.
+  /// Splits and validates peer URLs: known scheme, host and port, no path.
   public static List<String> checked(String urls) throws CtlFailure {
     List<String> parts = List.of(urls.split(",", -1));
     for (String url : parts) {

@@ -4,7 +4,6 @@ import io.kvorum.node.ctl.client.ChannelFactory;
 import io.kvorum.node.ctl.client.ClientEndpoint;
 import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.net.dns.Hosts;
 import java.io.IOException;
 import java.net.URI;
@@ -12,7 +11,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 
-/// The memory of a member's process, as its metrics tell.
+/// Reads a member's resident memory from its `/metrics` page.
 final class MemoryProbe {
 
   private static final String METRIC = "process_resident_memory_bytes ";
@@ -23,7 +22,7 @@ final class MemoryProbe {
     this.settings = settings;
   }
 
-  /// 0 when it does not tell.
+  /// Returns 0 if the metric is unavailable.
   double residentBytes(ClientEndpoint endpoint) throws CtlFailure {
     boolean secure = endpoint.secure() || settings.tls().wanted();
     HttpClient.Builder builder =
@@ -35,7 +34,7 @@ final class MemoryProbe {
     }
     URI address = URI.create((secure ? "https://" : "http://") + endpoint.authority() + "/metrics");
     try (HttpClient client = builder.build()) {
-      HttpRequest request =
+      var request =
           HttpRequest.newBuilder(Hosts.dialable(address))
               .timeout(settings.commandTimeout())
               .build();
@@ -50,8 +49,7 @@ final class MemoryProbe {
     } catch (IOException | NumberFormatException unreadable) {
       return 0;
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw CtlFailure.of(ExitStatus.INTERRUPTED, "interrupted");
+      throw CtlFailure.interrupted();
     }
   }
 }

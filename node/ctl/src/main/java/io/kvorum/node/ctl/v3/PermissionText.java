@@ -6,10 +6,8 @@ import io.kvorum.node.proto.auth.Permission;
 import java.util.ArrayList;
 import java.util.List;
 
-/// How permissions are written for people.
+/// Formats permissions as etcdctl does.
 final class PermissionText {
-
-  private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
   private PermissionText() {}
 
@@ -44,7 +42,7 @@ final class PermissionText {
     if (end.isEmpty()) {
       return key;
     }
-    if (end.equals(ZERO)) {
+    if (end.equals(KeySpan.ZERO)) {
       return "[" + key + ", <open ended>";
     }
     boolean isPrefix = end.equals(KeySpan.endOfPrefix(permission.getKey()));
@@ -58,7 +56,7 @@ final class PermissionText {
     if (end.isEmpty()) {
       return "key " + key;
     }
-    return end.equals(ZERO)
+    return end.equals(KeySpan.ZERO)
         ? "range [" + key + ", <open ended>"
         : "range [" + key + ", " + end.toStringUtf8() + ")";
   }

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.console.CtlFailure;
-import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import java.io.IOException;
@@ -19,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/// Puts by many clients at once, and how long they took.
+/// Runs concurrent puts for the `check` commands and measures their latency.
 final class PutLoad {
 
   private static final int KEY_BYTES = 256;
@@ -35,7 +34,7 @@ final class PutLoad {
   private final List<Long> nanos = new ArrayList<>();
   private final Map<String, Integer> errors = new TreeMap<>();
 
-  /// What came out.
+  /// The measurements.
   ///
   /// @param rate successful puts a second
   record Result(
@@ -52,13 +51,13 @@ final class PutLoad {
     this.value = ByteString.copyFrom(new byte[valueBytes]);
   }
 
-  /// So many a second for a while.
+  /// Puts at a fixed rate for a duration.
   Result paced(int aSecond, Duration time) throws CtlFailure, IOException {
     long gap = TimeUnit.SECONDS.toNanos(1) / aSecond;
     return run(time.toNanos() / gap, gap, time.toNanos());
   }
 
-  /// So many, as fast as they go.
+  /// Puts a number of keys as fast as possible.
   Result pairs(int count) throws CtlFailure, IOException {
     return run(count, 0, Long.MAX_VALUE);
   }
@@ -79,8 +78,7 @@ final class PutLoad {
         thread.join();
       }
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw CtlFailure.of(ExitStatus.INTERRUPTED, "interrupted");
+      throw CtlFailure.interrupted();
     } finally {
       connections.forEach(Client::close);
     }
@@ -100,13 +98,13 @@ final class PutLoad {
       }
       var key = new byte[KEY_BYTES];
       random.nextBytes(key);
-      PutRequest request =
+      var request =
           PutRequest.newBuilder()
               .setKey(prefix.concat(ByteString.copyFrom(key)))
               .setValue(value)
               .build();
       try {
-        var _ = client.write(channel -> KVGrpc.newBlockingStub(channel).put(request));
+        var _ = client.write(KVGrpc.getPutMethod(), request);
         succeeded(System.nanoTime() - began);
       } catch (CtlFailure e) {
         failed(e.text());

@@ -19,24 +19,24 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/// txn: compares, what to do when they hold and what else, read line by line.
+/// `txn`: reads comparisons, success requests and failure requests from standard input.
 public final class TxnCommand {
 
   public static final Subcommand TXN =
-      new Subcommand(
-          "txn",
-          "",
-          "do several things at once if comparisons hold",
-          """
-          Reads three groups of lines from standard input, an empty line ends each:
-          comparisons, requests when all hold, requests when one does not.
-            comparison: TARGET("key") OP "value", OP one of = != < >, TARGET one of
-                        version ver, create c, mod m, value val, lease (value in hexadecimal)
-            request:    get ..., put ..., del ... as on the command line\
-          """,
-          List.of(
-              FlagSpec.toggle("interactive", "print a prompt before each group").withLetter('i')),
-          TxnCommand::run);
+      Subcommand.of(
+              "txn",
+              "run a transaction that is read from stdin",
+              TxnCommand::run,
+              FlagSpec.toggle("interactive", "print a prompt before each group").withLetter('i'))
+          .withDetails(
+              """
+              Reads three groups of lines, each ended by an empty line: the comparisons, the requests
+              to run if all comparisons succeed, and the requests to run otherwise.
+                comparison: TARGET("key") OP "value"
+                  OP:       = != < >
+                  TARGET:   version (ver), create (c), mod (m), value (val), lease (hexadecimal ID)
+                request:    get, put or del, written as on the command line
+              """);
 
   private static final CommandParser REQUESTS =
       new CommandParser(
@@ -45,9 +45,7 @@ public final class TxnCommand {
   private TxnCommand() {}
 
   private static void run(Invocation invocation) throws CtlFailure, IOException {
-    if (!invocation.arguments().isEmpty()) {
-      throw CtlFailure.badArguments("txn command does not accept argument");
-    }
+    invocation.requireArguments(0, "txn command does not accept argument");
     var lines = new LineReader(invocation.console().input());
     var request = TxnRequest.newBuilder();
     prompt(invocation, "compares:");
@@ -63,14 +61,13 @@ public final class TxnCommand {
       request.addFailure(operation(line));
     }
     TxnRequest txn = request.build();
-    invocation.print(
-        new Printout.Txn(
-            invocation.client().write(channel -> KVGrpc.newBlockingStub(channel).txn(txn))));
+    var response = invocation.write(KVGrpc.getTxnMethod(), txn);
+    invocation.print(new Printout.KeyValues(response));
   }
 
   private static void prompt(Invocation invocation, String text) throws ConsoleOutput.Closed {
     if (invocation.flags().on("interactive")) {
-      invocation.console().output().line(text);
+      invocation.println(text);
       invocation.console().output().flush();
     }
   }

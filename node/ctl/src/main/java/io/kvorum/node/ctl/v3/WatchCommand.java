@@ -1,6 +1,7 @@
 package io.kvorum.node.ctl.v3;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.ctl.client.KeySpan;
 import io.kvorum.node.ctl.command.CommandParser;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.command.ParsedCommand;
@@ -10,33 +11,30 @@ import io.kvorum.node.ctl.console.LineReader;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
 import io.kvorum.node.ctl.flags.ShellWords;
-import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/// watch: prints changes as they happen, and may run a command for each.
+/// `watch`: prints events, and optionally runs a command for each.
 public final class WatchCommand {
 
   public static final Subcommand WATCH =
-      new Subcommand(
-          "watch",
-          "[KEY [END]] [-- COMMAND ...]",
-          "print changes as they happen",
-          """
-          COMMAND runs for each change, with ETCD_WATCH_REVISION, ETCD_WATCH_EVENT_TYPE,
-          ETCD_WATCH_KEY and ETCD_WATCH_VALUE in its environment. KEY and END may also come from
-          ETCDCTL_WATCH_KEY and ETCDCTL_WATCH_RANGE_END. With -i, lines on standard input start
-          watches ("watch KEY ...") or ask for the current revision ("progress").\
-          """,
-          List.of(
-              FlagSpec.toggle("prefix", "all keys that begin with KEY"),
-              FlagSpec.number("rev", "start with the changes of this revision; 0: from now on"),
-              FlagSpec.toggle("prev-kv", "print what each key held before"),
-              FlagSpec.toggle(
-                  "progress-notify", "print the revision when nothing happens for long"),
-              FlagSpec.toggle("interactive", "read watches from standard input").withLetter('i')),
-          WatchCommand::run);
+      Subcommand.of(
+              "watch [KEY [END]] [-- COMMAND ...]",
+              "watch a key or a range and print its events",
+              WatchCommand::run,
+              KeyValueCommands.PREFIX,
+              FlagSpec.number("rev", "revision to start at; 0 means only new events"),
+              FlagSpec.toggle("prev-kv", "also print the previous key and value"),
+              FlagSpec.toggle("progress-notify", "print the revision periodically while idle"),
+              FlagSpec.toggle("interactive", "read watch requests from stdin").withLetter('i'))
+          .withDetails(
+              """
+              COMMAND runs for each event, with ETCD_WATCH_REVISION, ETCD_WATCH_EVENT_TYPE,
+              ETCD_WATCH_KEY and ETCD_WATCH_VALUE in its environment. KEY and END can also be set
+              by ETCDCTL_WATCH_KEY and ETCDCTL_WATCH_RANGE_END. With -i, each line on stdin starts
+              a watch ("watch KEY ...") or requests the current revision ("progress").
+              """);
 
   private static final String KEY = "ETCDCTL_WATCH_KEY";
   private static final String END = "ETCDCTL_WATCH_RANGE_END";
@@ -51,11 +49,7 @@ public final class WatchCommand {
     } else {
       session.offer(
           new WatchSession.Input.Start(
-              watcher(
-                  invocation.flags(),
-                  invocation.argumentsBeforeDash(),
-                  invocation.argumentsBehindDash(),
-                  invocation.console().environment())));
+              watcher(invocation.line(), invocation.console().environment())));
     }
     session.run();
   }
@@ -87,36 +81,28 @@ public final class WatchCommand {
       return new WatchSession.Input.Progress();
     }
     if (!first.equals("watch")) {
-      return new WatchSession.Input.Complaint(
+      return new WatchSession.Input.Invalid(
           "Invalid command " + first + " (only support watch and progress)");
     }
     boolean keyKnown = !environment.getOrDefault(KEY, "").isEmpty();
     if (words.size() < 2 && !keyKnown) {
-      return new WatchSession.Input.Complaint(
+      return new WatchSession.Input.Invalid(
           "Invalid command watch (command type or key is not provided)");
     }
     if (!(LINES.parse(words) instanceof CommandParser.Request.Run(ParsedCommand line))) {
-      return new WatchSession.Input.Complaint("watch " + WATCH.arguments());
+      return new WatchSession.Input.Invalid("watch " + WATCH.arguments());
     }
-    return new WatchSession.Input.Start(
-        watcher(
-            line.flags(),
-            line.arguments().subList(0, line.beforeDash()),
-            line.arguments().subList(line.beforeDash(), line.arguments().size()),
-            environment));
+    return new WatchSession.Input.Start(watcher(line, environment));
   }
 
-  private static WatchSession.Watcher watcher(
-      FlagValues flags,
-      List<ByteString> arguments,
-      List<ByteString> command,
-      Map<String, String> environment)
+  private static WatchSession.Watcher watcher(ParsedCommand line, Map<String, String> environment)
       throws CtlFailure {
-    List<ByteString> keys = arguments;
+    FlagValues flags = line.flags();
+    List<ByteString> keys = line.argumentsBeforeDash();
     String key = environment.getOrDefault(KEY, "");
     String end = environment.getOrDefault(END, "");
     if (!key.isEmpty()) {
-      if (!arguments.isEmpty()) {
+      if (!keys.isEmpty()) {
         throw CtlFailure.badArguments(
             "bad number of arguments (found conflicting environment key)");
       }
@@ -132,19 +118,13 @@ public final class WatchCommand {
     if (prefix && keys.size() == 2) {
       throw CtlFailure.badArguments("`range_end` and `--prefix` are mutually exclusive");
     }
-    var range =
-        prefix
-            ? KeyValueCommands.prefix(keys.getFirst())
-            : new KeyValueCommands.Range(
-                keys.getFirst(), keys.size() == 2 ? keys.get(1) : ByteString.EMPTY);
     var request =
-        WatchCreateRequest.newBuilder()
-            .setKey(range.key())
-            .setRangeEnd(range.end())
+        KeySpan.of(keys, prefix, false)
+            .watch()
             .setStartRevision(flags.number("rev"))
             .setPrevKv(flags.on("prev-kv"))
             .setProgressNotify(flags.on("progress-notify"));
     return new WatchSession.Watcher(
-        request.build(), command.stream().map(ByteString::toStringUtf8).toList());
+        request.build(), line.argumentsAfterDash().stream().map(ByteString::toStringUtf8).toList());
   }
 }

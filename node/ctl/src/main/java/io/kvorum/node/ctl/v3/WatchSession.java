@@ -2,6 +2,7 @@ package io.kvorum.node.ctl.v3;
 
 import io.grpc.Status;
 import io.kvorum.node.ctl.client.FlowControlledWatch;
+import io.kvorum.node.ctl.client.FlowControlledWatch.Delivery;
 import io.kvorum.node.ctl.client.RpcErrors;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.console.Console;
@@ -10,9 +11,6 @@ import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.ctl.format.Printout;
 import io.kvorum.node.proto.etcd.WatchCreateRequest;
-import io.kvorum.node.proto.etcd.WatchGrpc;
-import io.kvorum.node.proto.etcd.WatchProgressRequest;
-import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
 import java.io.IOException;
@@ -29,29 +27,27 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/// Watches over one stream, resumed at another endpoint when it breaks: no change is missed or
-/// printed twice, because each watch knows the revision it goes on with.
+/// Runs watches over one stream, and resumes them at another endpoint when it breaks. Each watch
+/// tracks its next revision, so no event is lost or printed twice.
 ///
-/// One thread owns all of this; inputs and the stream's answers reach it through a bounded queue.
-/// An answer is asked for when the one before it is printed, so a slow reader slows the server's
-/// sending and nothing piles up here.
+/// One thread owns the session. User input and responses reach it through a bounded queue. The next
+/// response is requested only after the previous one is printed.
 final class WatchSession {
 
   private static final int INPUTS_MAX = 32;
 
-  /// Answers of a stream that may wait: the one asked for and its end, for the old stream and the
-  /// new one.
+  /// Room for one response and the end of the stream, for both the old and the new stream.
   private static final int ANSWERS_MAX = 8;
 
   private static final Duration RECONNECT_PAUSE = Duration.ofMillis(100);
 
-  /// One watch: what was asked for, the command to run for its events, and where it goes on.
+  /// One watch: its request, the command to run for its events, and where to resume.
   static final class Watcher {
 
     private final WatchCreateRequest request;
     private final List<String> command;
 
-    /// The first revision not yet printed; 0 until the server has told where the watch began.
+    /// The first revision not yet printed. 0 until the server confirms the watch.
     private long nextRevision;
 
     Watcher(WatchCreateRequest request, List<String> command) {
@@ -60,31 +56,27 @@ final class WatchSession {
       this.nextRevision = request.getStartRevision();
     }
 
-    private WatchRequest resumed() {
-      return WatchRequest.newBuilder()
-          .setCreateRequest(request.toBuilder().setStartRevision(nextRevision))
-          .build();
+    private WatchCreateRequest.Builder resumed() {
+      return request.toBuilder().setStartRevision(nextRevision);
     }
   }
 
-  /// What the user wants.
+  /// A request from the user.
   sealed interface Input extends Signal {
     record Start(Watcher watcher) implements Input {}
 
     record Progress() implements Input {}
 
-    /// A line that means nothing; the session goes on.
-    record Complaint(String text) implements Input {}
+    /// An invalid line. The session continues.
+    record Invalid(String text) implements Input {}
 
     /// The last input: how the session ends.
     record End(CtlFailure failure) implements Input {}
   }
 
-  /// Anything that happens to the session.
+  /// An item in the session's queue.
   sealed interface Signal {
-    record Answered(Stream stream, WatchResponse response) implements Signal {}
-
-    record Broken(Stream stream, Status status) implements Signal {}
+    record FromStream(Delivery delivery) implements Signal {}
   }
 
   private final Invocation invocation;
@@ -93,13 +85,13 @@ final class WatchSession {
   private final BlockingQueue<Signal> signals = new ArrayBlockingQueue<>(INPUTS_MAX + ANSWERS_MAX);
   private final Semaphore inputRoom = new Semaphore(INPUTS_MAX);
 
-  /// Watches asked for but not yet confirmed, in the order of asking, which is that of answers.
+  /// Watches awaiting confirmation. The server confirms them in this order.
   private final Deque<Watcher> asked = new ArrayDeque<>();
 
   /// Confirmed watches by the server's id.
   private final Map<Long, Watcher> live = new TreeMap<>();
 
-  private @Nullable Stream stream;
+  private @Nullable FlowControlledWatch stream;
 
   WatchSession(Invocation invocation) {
     this.invocation = invocation;
@@ -107,19 +99,13 @@ final class WatchSession {
     this.interactive = invocation.flags().on("interactive");
   }
 
-  /// Hands in an input from any thread; waits while too many are unread.
+  /// Submits an input from any thread. Blocks while the queue is full.
   void offer(Input input) {
     inputRoom.acquireUninterruptibly();
-    offerSignal(input);
+    signals.add(input);
   }
 
-  private void offerSignal(Signal signal) {
-    if (!signals.offer(signal)) {
-      throw new IllegalStateException("more answers on a watch stream than were asked for");
-    }
-  }
-
-  /// Runs until a failure ends it: there is no other end.
+  /// Runs until it fails.
   void run() throws CtlFailure, IOException {
     while (true) {
       console.output().flush();
@@ -129,13 +115,13 @@ final class WatchSession {
           inputRoom.release();
           handle(input);
         }
-        case Signal.Answered(Stream from, WatchResponse response) -> {
+        case Signal.FromStream(Delivery.Received(var from, var response)) -> {
           if (from.equals(stream)) {
             handle(response);
             from.requestNext();
           }
         }
-        case Signal.Broken(Stream from, Status status) -> {
+        case Signal.FromStream(Delivery.Closed(var from, var status)) -> {
           if (from.equals(stream)) {
             handleBroken(status);
           }
@@ -148,8 +134,7 @@ final class WatchSession {
     try {
       return signals.take();
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw CtlFailure.of(ExitStatus.INTERRUPTED, "interrupted");
+      throw CtlFailure.interrupted();
     }
   }
 
@@ -161,40 +146,27 @@ final class WatchSession {
         if (stream == null) {
           open();
         } else {
-          stream.send(watcher.resumed());
+          stream.create(watcher.resumed());
         }
       }
-      case Input.Progress _ -> {
-        if (stream == null) {
-          open();
-        }
-        opened()
-            .send(
-                WatchRequest.newBuilder()
-                    .setProgressRequest(WatchProgressRequest.getDefaultInstance())
-                    .build());
-      }
-      case Input.Complaint(String text) -> console.errors().line(text);
+      case Input.Progress _ -> (stream == null ? open() : stream).requestProgress();
+      case Input.Invalid(String text) -> console.errors().line(text);
       case Input.End(CtlFailure failure) -> throw failure;
     }
   }
 
-  private Stream opened() {
-    if (stream == null) {
-      throw new IllegalStateException("no stream");
-    }
-    return stream;
-  }
-
-  /// Opens a stream at the current endpoint and asks for every watch where it stopped.
-  private void open() throws CtlFailure, ConsoleOutput.Closed {
+  /// Opens a stream at the current endpoint and resumes every watch.
+  private FlowControlledWatch open() throws CtlFailure, ConsoleOutput.Closed {
     var confirmed = new ArrayList<>(live.values());
     live.clear();
     confirmed.reversed().forEach(asked::addFirst);
-    var opened = new Stream();
+    var opened =
+        FlowControlledWatch.open(
+            invocation.client().stream(),
+            delivery -> signals.offer(new Signal.FromStream(delivery)));
     stream = opened;
-    WatchGrpc.newStub(invocation.client().stream()).watch(opened);
-    asked.forEach(watcher -> opened.send(watcher.resumed()));
+    asked.forEach(watcher -> opened.create(watcher.resumed()));
+    return opened;
   }
 
   private void handleBroken(Status status) throws CtlFailure, IOException {
@@ -219,14 +191,14 @@ final class WatchSession {
     }
     if (response.getEventsCount() == 0) {
       console.output().line("progress notify: " + response.getHeader().getRevision());
-      invocation.print(new Printout.Watch(response));
+      invocation.print(new Printout.KeyValues(response));
       return;
     }
     Watcher watcher = live.get(response.getWatchId());
     if (watcher == null) {
       return;
     }
-    invocation.print(new Printout.Watch(response));
+    invocation.print(new Printout.KeyValues(response));
     for (Event event : response.getEventsList()) {
       watcher.nextRevision = event.getKv().getModRevision() + 1;
       if (!watcher.command.isEmpty()) {
@@ -238,7 +210,7 @@ final class WatchSession {
   private void handleCreated(WatchResponse response) throws CtlFailure, IOException {
     Watcher watcher = asked.poll();
     if (watcher == null) {
-      throw CtlFailure.error("the server confirmed a watch that nobody asked for");
+      throw CtlFailure.error("the server created a watch that was not requested");
     }
     if (response.getCanceled()) {
       handleCanceled(response);
@@ -253,7 +225,7 @@ final class WatchSession {
   private void handleCanceled(WatchResponse response) throws CtlFailure, ConsoleOutput.Closed {
     console.errors().line("watch was canceled (" + reason(response) + ")");
     invocation.print(
-        new Printout.Watch(response.toBuilder().setCanceled(true).setCreated(false).build()));
+        new Printout.KeyValues(response.toBuilder().setCanceled(true).setCreated(false).build()));
     if (!interactive) {
       throw CtlFailure.of(ExitStatus.INTERRUPTED, "watch is canceled by the server");
     }
@@ -261,29 +233,10 @@ final class WatchSession {
 
   private static String reason(WatchResponse response) {
     if (response.getCompactRevision() != 0) {
-      return "etcdserver: mvcc: required revision has been compacted";
+      return RpcErrors.COMPACTED;
     }
     return response.getCancelReason().isEmpty()
         ? "etcdserver: mvcc: required revision is a future revision"
         : response.getCancelReason();
-  }
-
-  /// One stream to a member. Its answers go to the session's queue, one at a time.
-  final class Stream extends FlowControlledWatch {
-
-    @Override
-    public void onNext(WatchResponse response) {
-      offerSignal(new Signal.Answered(this, response));
-    }
-
-    @Override
-    public void onError(Throwable error) {
-      offerSignal(new Signal.Broken(this, Status.fromThrowable(error)));
-    }
-
-    @Override
-    public void onCompleted() {
-      offerSignal(new Signal.Broken(this, Status.UNAVAILABLE));
-    }
   }
 }

@@ -1,14 +1,11 @@
-package io.kvorum.node.ctl;
+package io.kvorum.node.ctl.command;
 
 import io.kvorum.node.ctl.client.CtlConfig;
-import io.kvorum.node.ctl.command.CommandParser;
-import io.kvorum.node.ctl.command.Subcommand;
-import io.kvorum.node.ctl.discovery.DiscoveryCommand;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import java.util.List;
 
-/// The help texts: the overview, a group of commands, one command.
-final class Help {
+/// Renders `--help`: the overview, a command group, or one command.
+public final class Help {
 
   private static final String PROGRAM = CommandParser.PROGRAM;
 
@@ -17,24 +14,24 @@ final class Help {
 
   private Help() {}
 
-  /// The help on a path of words; an empty one asks for the overview.
-  static String on(String path) {
-    for (Subcommand command : Commands.all()) {
-      if (command.path().equals(path)) {
-        return command(command);
-      }
-    }
-    return overview(path);
+  /// The help for a command or group. An empty path gives the overview.
+  public static String on(String path, List<Subcommand.Group> groups) {
+    return groups.stream()
+        .flatMap(group -> group.commands().stream())
+        .filter(command -> command.path().equals(path))
+        .findFirst()
+        .map(Help::command)
+        .orElseGet(() -> overview(path, groups));
   }
 
-  private static String overview(String path) {
+  private static String overview(String path, List<Subcommand.Group> groups) {
     var text = new StringBuilder();
     if (path.isEmpty()) {
-      text.append("The client of a store cluster: etcdctl's commands, flags and outputs.\n\n");
+      text.append("Command-line client for Kvorum and etcd, compatible with etcdctl.\n\n");
     }
     text.append("Usage: ").append(PROGRAM).append(path.isEmpty() ? "" : " " + path);
     text.append(" <command> [flags] [arguments]\n");
-    for (Commands.Group group : Commands.GROUPS) {
+    for (Subcommand.Group group : groups) {
       List<Subcommand> shown =
           group.commands().stream()
               .filter(command -> path.isEmpty() || command.path().startsWith(path + " "))
@@ -53,9 +50,9 @@ final class Help {
     text.append(
         """
 
-        Exit codes: 0 done, 1 refused or not answered, 2 no connection, 3 invalid input, 4 no such
-        format, 5 watch ended by the server, 6 input or output failed, 128 bad arguments.
-        '%s <command> --help' tells more about a command.
+        Exit codes: 0 success, 1 request failed, 2 no connection, 3 invalid input, 4 unsupported format
+        or option, 5 interrupted or watch canceled, 6 I/O error, 128 bad arguments.
+        Run '%s <command> --help' for details of a command.
         """
             .formatted(PROGRAM));
     return text.toString();
@@ -64,7 +61,7 @@ final class Help {
   private static String command(Subcommand command) {
     var text = new StringBuilder();
     text.append(command.path()).append(": ").append(command.summary()).append("\n\n");
-    text.append("Usage: ").append(command.equals(DiscoveryCommand.DISCOVERY) ? "kvorum" : PROGRAM);
+    text.append("Usage: ").append(command.path().equals("discovery") ? "kvorum" : PROGRAM);
     text.append(' ').append(command.path()).append(" [flags]");
     text.append(command.arguments().isEmpty() ? "" : " " + command.arguments()).append('\n');
     if (!command.details().isEmpty()) {
@@ -79,7 +76,7 @@ final class Help {
   }
 
   private static void appendGlobals(StringBuilder text) {
-    text.append("\nFlags of every command (environment: ETCDCTL_ENDPOINTS and so on)\n");
+    text.append("\nGlobal flags (also read from the environment, such as ETCDCTL_ENDPOINTS)\n");
     CtlConfig.FLAGS.forEach(flag -> append(text, flag));
   }
 
@@ -90,7 +87,7 @@ final class Help {
     text.append(plainDefault ? "" : " (default " + flag.fallback() + ")").append('\n');
   }
 
-  private static String column(String text, int width) {
+  public static String column(String text, int width) {
     return text + " ".repeat(Math.max(2, width - text.length()));
   }
 }
