@@ -5,7 +5,7 @@ import io.kvorum.node.core.raft.MemberId;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/// The fixed part of a batch record: one record is what one group commit writes. Big-endian:
+/// The fixed part of a batch record. One group commit writes one record. Big-endian:
 ///
 /// ```
 ///   0  int   CRC of this head          32  long  term,
@@ -17,15 +17,15 @@ import java.util.zip.CRC32C;
 ///  28  int   number of entries
 /// ```
 ///
-/// The head's CRC32C is seeded with the log's salt and the segment's number: what a recycled file
-/// held in an earlier use, or a stored value that looks like a record, never validates. It covers
-/// the body's CRC and the CRC of the record before, which makes the records a chain; because that
-/// CRC is also stored, a record validates on its own when the one before it is damaged.
+/// The head's CRC32C is seeded with the log's salt and the segment number, so neither old data in a
+/// recycled file nor a stored value can pass for a record. It covers the body's CRC and the
+/// previous record's CRC, which chains the records. That CRC is also stored, so a record can be
+/// validated even if its predecessor is damaged.
 ///
 /// The body holds the entries, padded with zeroes to a multiple of eight bytes.
 ///
-/// @param durable up to where the log was known to be durable before this batch was written. Damage
-///   before it is damage to acknowledged data; damage behind every such offset is a torn tail
+/// @param durable the offset up to which the log was durable before this batch was written. A flaw
+///   before it is damage to acknowledged data; a flaw after every such offset is a torn tail
 record BatchHead(
     int crc,
     int bodyCrc,

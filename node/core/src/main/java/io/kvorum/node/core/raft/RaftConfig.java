@@ -1,22 +1,23 @@
 package io.kvorum.node.core.raft;
 
-/// The settings of one member's consensus. Times are ticks; what a tick is, the driver decides.
+/// The Raft settings of one member. Times are in ticks, whose length the driver chooses.
 ///
-/// @param electionTicks a follower that hears nothing for this long, plus a random part of as long
-///   again, campaigns; a leader that hears no majority for this long steps down
-/// @param heartbeatTicks how often a leader says that it lives
-/// @param maxAppendBytes entries of one append message together, unless one alone is larger
-/// @param maxInFlightAppends append messages on their way to one follower
-/// @param maxInFlightBytes entries on their way to one follower; it also bounds what a follower
-///   with a slow disk must hold in memory
-/// @param maxUnsettledBytes a leader's own entries that are not yet both committed and on its disk;
-///   more proposals are refused
-/// @param maxApplyingBytes entries handed out to be applied and not yet reported applied
-/// @param cacheBytes entries already on disk that stay in memory for followers a little behind
-/// @param maxReadiesInFlight Readies under way in the log stage
-/// @param maxPendingReads read index requests that wait
-/// @param stallTicks after this long without a sync that was asked for the disk counts as stuck: a
-///   leader hands over, nobody campaigns
+/// @param electionTicks the election timeout. A follower campaigns after one to two of them without
+///   a leader; a leader steps down after one without a quorum
+/// @param heartbeatTicks the heartbeat interval
+/// @param maxAppendBytes the limit for the entries of one append message, unless a single entry is
+///   larger
+/// @param maxInFlightAppends the most append messages in flight to one follower
+/// @param maxInFlightBytes the limit for entries in flight to one follower, and thus for what a
+///   follower with a slow disk holds in memory
+/// @param maxUnsettledBytes the limit for a leader's entries that are not yet both committed and on
+///   its disk; beyond it, proposals are refused
+/// @param maxApplyingBytes the limit for entries that are handed out and not yet applied
+/// @param cacheBytes how much of the synced log stays in memory for slow followers
+/// @param maxReadiesInFlight the most Readies in the log stage
+/// @param maxPendingReads the most pending ReadIndex requests
+/// @param stallTicks how long a sync may take before the disk counts as stalled. A stalled leader
+///   transfers its leadership, and a stalled member does not campaign
 public record RaftConfig(
     MemberId self,
     int electionTicks,

@@ -3,26 +3,25 @@ package io.kvorum.node.core.raft;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What the outside shall do after a step, and in which order.
+/// The work that Raft hands to its driver, to be done in this order:
 ///
-/// 1. Hand all Readies to the log stage in the order of their numbers; it makes `snapshot`, then
-///    `hardState` and `entries` durable, those two in one atomic record. `entries` may begin at or
-///    below the log's last index: then they replace everything from there on. A `snapshot` replaces
-///    the whole log and, before anything later is applied, the state machine's content.
-/// 2. Send `messagesNow` at once, without waiting for the log stage.
+/// 1. Pass Readies to the log stage in the order of their numbers. It persists `snapshot`, then
+///    `hardState` and `entries` in one atomic record. If `entries` begins at or below the log's
+///    last index, it replaces everything from there on. A `snapshot` replaces the whole log, and
+///    the state machine's content before anything later is applied.
+/// 2. Send `messagesNow` without waiting for the log stage.
 /// 3. When this Ready and all earlier ones are durable, send `messagesAfterSync` and call
-///    [Raft#synced] with the number. One call may cover several Readies: the number of the last. A
-///    Ready for which [#awaitsSync] is false needs neither log stage nor call.
-/// 4. Apply `committed`, in order, and tell [Raft#applied]. They are durable here already, so the
-///    state never runs ahead of the log on the same disk.
+///    [Raft#synced] with the number. One call covers all Readies up to that number. If
+///    [#awaitsSync] is false, skip the log stage and the call.
+/// 4. Apply `committed` in order and call [Raft#applied]. These entries are already durable
+///    locally, so the state never gets ahead of the log.
 ///
-/// A `snapshot` counts in both orders. Its content becomes the durable state before the log is
-/// restarted behind it: a crash in between leaves a state ahead of the log, which the next start
-/// mends by restarting the log there ([Restored]); the other way round the state between would be
-/// lost. Once installed, its index is told to [Raft#applied] like any other.
+/// A snapshot's content must be durable before the log is restarted after it. A crash in between
+/// leaves the state ahead of the log, which the next start repairs ([Restored]); the opposite order
+/// would lose data. Once the snapshot is installed, report its index to [Raft#applied].
 ///
-/// Several Readies may be under way in the log stage at once ([RaftConfig#maxReadiesInFlight]);
-/// beyond that a Ready holds nothing to persist until earlier ones are synced.
+/// Up to [RaftConfig#maxReadiesInFlight] Readies may be in the log stage. Beyond that, a Ready has
+/// nothing to persist until earlier ones are synced.
 ///
 /// @param number counts up from 1
 /// @param hardState null if it has not changed in a way that must be kept
