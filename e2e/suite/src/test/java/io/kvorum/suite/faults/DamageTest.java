@@ -231,7 +231,7 @@ final class DamageTest {
       cluster.assertEqualContent();
     } else {
       assertThat(program.awaitExit(FaultyCluster.BOUND)).isEqualTo(66);
-      assertThat(lastLine(program)).contains("this member had acknowledged", REPLACE);
+      assertThat(lastLine(program)).contains("this member acknowledged", REPLACE);
     }
   }
 

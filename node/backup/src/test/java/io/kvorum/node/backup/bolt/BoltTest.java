@@ -121,7 +121,7 @@ final class BoltTest {
     byte[] file = written(List.of(bucket("a"), bucket("b")));
     assertThatThrownBy(() -> BoltFile.open(source(Arrays.copyOf(file, 3 * 4_096))))
         .isInstanceOf(DamagedBoltException.class)
-        .hasMessageContaining("cut off");
+        .hasMessageContaining("truncated");
   }
 
   @Test

@@ -91,7 +91,7 @@ class PaperTest {
         .containsExactly(new Message.HeartbeatReply(2, 1));
     assertThatThrownBy(() -> step(SECOND, new Message.Heartbeat(2, 3, 2)))
         .isInstanceOf(LostEntriesException.class)
-        .hasMessageContaining("up to entry 3, but has it only up to entry 2");
+        .hasMessageContaining("up to 3, but its log ends at 2");
     assertThatThrownBy(() -> step(SECOND, new Message.Commit(2, 3)))
         .isInstanceOf(LostEntriesException.class);
   }
