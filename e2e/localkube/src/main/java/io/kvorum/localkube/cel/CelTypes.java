@@ -16,6 +16,7 @@ import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.schema.Schema;
 import io.kvorum.localkube.schema.Schema.JsonType;
 import io.kvorum.localkube.schema.Schema.Trait;
+import io.kvorum.node.net.time.GoDuration;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -161,19 +161,6 @@ final class CommandLineTest {
     assertThat(GoText.duration(nanos)).isEqualTo(text);
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "5s,5000000000",
-    "300ms,300000000",
-    "1m30s,90000000000",
-    "1.5h,5400000000000",
-    "0,0",
-    "-2us,-2000"
-  })
-  void durations_areRead(String text, long nanos) {
-    assertThat(GoText.parseDuration(text).toNanos()).isEqualTo(nanos);
-  }
-
   @Test
   void longCells_areBrokenBetweenWords() {
     assertThat(WordWrap.lines("memberID:13268734741009979368 alarm:NOSPACE ", 30))

@@ -3,17 +3,11 @@ package io.kvorum.node.ctl.console;
 import com.google.protobuf.ByteString;
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.time.Duration;
 import java.util.HexFormat;
 import java.util.function.Function;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /// Go's text formats as etcdctl uses them: quoted strings, integers, durations and sizes.
 public final class GoText {
-
-  private static final Pattern DURATION_PART =
-      Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)(ns|us|\u00c2\u00b5s|ms|s|m|h)");
 
   private GoText() {}
 
@@ -112,31 +106,6 @@ public final class GoText {
     throw onError.apply(
         "strconv.%s: parsing %s: %s"
             .formatted(signed ? "ParseInt" : "ParseUint", quote(text), problem));
-  }
-
-  public static boolean isDuration(String text) {
-    String digits = text.startsWith("-") || text.startsWith("+") ? text.substring(1) : text;
-    return digits.equals("0") || digits.matches("(?:" + DURATION_PART.pattern() + ")+");
-  }
-
-  /// Reads `1m30s`, `300ms`, `0`.
-  public static Duration parseDuration(String text) {
-    Matcher parts = DURATION_PART.matcher(text);
-    var nanos = BigDecimal.ZERO;
-    while (parts.find()) {
-      var unit =
-          switch (parts.group(2)) {
-            case "ns" -> 1L;
-            case "ms" -> 1_000_000L;
-            case "s" -> 1_000_000_000L;
-            case "m" -> 60_000_000_000L;
-            case "h" -> 3_600_000_000_000L;
-            default -> 1_000L;
-          };
-      nanos = nanos.add(new BigDecimal(parts.group(1)).multiply(BigDecimal.valueOf(unit)));
-    }
-    long whole = nanos.min(BigDecimal.valueOf(Long.MAX_VALUE)).longValue();
-    return Duration.ofNanos(text.startsWith("-") ? -whole : whole);
   }
 
   /// Writes a duration as `1h2m3.5s`, `4.689074ms`, `5µs`, `0s`.

@@ -3,6 +3,7 @@ package io.kvorum.node.ctl.flags;
 import com.google.protobuf.ByteString;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.net.time.GoDuration;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,7 +52,9 @@ public final class FlagValues {
       }
       case NUMBER -> GoText.integer(raw, 10, _ -> expected.apply("a whole number"));
       case DURATION -> {
-        if (!GoText.isDuration(raw)) {
+        try {
+          GoDuration.parseSaturating(bytes(raw).toStringUtf8());
+        } catch (IllegalArgumentException _) {
           throw expected.apply("a duration such as 5s, 300ms or 1m30s");
         }
       }
@@ -94,7 +97,7 @@ public final class FlagValues {
   }
 
   public Duration duration(String name) {
-    return GoText.parseDuration(raw(name));
+    return GoDuration.parseSaturating(text(name));
   }
 
   /// The comma-separated parts, empty ones left out.

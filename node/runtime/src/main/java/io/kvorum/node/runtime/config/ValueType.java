@@ -1,5 +1,6 @@
 package io.kvorum.node.runtime.config;
 
+import io.kvorum.node.net.time.GoDuration;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.time.Duration;

@@ -1,34 +1,48 @@
-package io.kvorum.node.runtime.config;
+package io.kvorum.node.net.time;
 
 import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Durations as etcd's flags write them: `1h30m`, `100ms`, `1.5s`, and a bare `0`.
-final class GoDuration {
+/// Parses Go's duration syntax: `1h30m`, `100ms`, `1.5s`, or a bare `0`.
+public final class GoDuration {
 
   private static final Pattern PART = Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)(ns|us|µs|ms|s|m|h)");
-  private static final Pattern WHOLE = Pattern.compile("[+-]?(" + PART.pattern() + ")+");
+  private static final Pattern WHOLE = Pattern.compile("[+-]?(0|(" + PART.pattern() + ")+)");
 
   private GoDuration() {}
 
-  static Duration parse(String given) {
-    if (given.equals("0") || given.equals("+0") || given.equals("-0")) {
-      return Duration.ZERO;
-    }
-    if (!WHOLE.matcher(given).matches()) {
-      throw new IllegalArgumentException("not a duration");
+  /// Parses a duration as Go does.
+  ///
+  /// @throws IllegalArgumentException if it is malformed, or longer than Go's limit of 292 years
+  public static Duration parse(String text) {
+    return parse(text, false);
+  }
+
+  /// Parses a duration, and returns Go's limit for a longer one.
+  ///
+  /// @throws IllegalArgumentException if it is malformed
+  public static Duration parseSaturating(String text) {
+    return parse(text, true);
+  }
+
+  private static Duration parse(String text, boolean saturate) {
+    if (!WHOLE.matcher(text).matches()) {
+      throw new IllegalArgumentException("not a duration: \"" + text + "\"");
     }
     long nanos = 0;
-    Matcher part = PART.matcher(given);
+    Matcher part = PART.matcher(text);
     try {
       while (part.find()) {
         nanos = Math.addExact(nanos, nanos(part.group(1), nanosOf(part.group(2))));
       }
     } catch (ArithmeticException | NumberFormatException _) {
-      throw new IllegalArgumentException("a duration of more than 292 years");
+      if (!saturate) {
+        throw new IllegalArgumentException("a duration of more than 292 years: " + text);
+      }
+      nanos = Long.MAX_VALUE;
     }
-    return Duration.ofNanos(given.startsWith("-") ? -nanos : nanos);
+    return Duration.ofNanos(text.startsWith("-") ? -nanos : nanos);
   }
 
   private static long nanos(String number, long unit) {
