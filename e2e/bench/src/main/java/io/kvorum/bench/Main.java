@@ -16,6 +16,7 @@ import picocli.CommandLine.ParameterException;
     scope = CommandLine.ScopeType.INHERIT,
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
+    abbreviateSynopsis = true,
     sortOptions = false,
     subcommands = {
       LoadCommands.Put.class,

@@ -28,11 +28,18 @@ import picocli.CommandLine.Option;
     description = {
       "Compares Kvorum with etcd side by side.",
       "",
-      "Both run on this machine with the same flags and load. Each round starts new clusters, which are removed afterwards, also on Ctrl-C. A full run takes about 25 minutes on two cores.",
+      "Both run on this machine with the same flags and load. Each round starts new"
+          + " clusters, which are removed afterwards, also on Ctrl-C. A full run takes "
+          + "about 25 minutes on two cores.",
       "",
-      "The table shows medians over the rounds, the ratio to the first system with its range, and the target for that ratio. Missed targets are listed at the end.",
+      "The table shows medians over the rounds, the ratio to the first system with "
+          + "its range, and the target for that ratio. Missed targets are listed at the "
+          + "end.",
       "",
-      "Cases: put, range (linearizable and serializable, at rest and right after puts), txn, mixed, lease, watch, loaded (one large member: load, memory, paging, snapshot, restarts), catch-up (adding a fourth member), failover, start, and memory (minutes of puts).",
+      "Cases: put, range (linearizable and serializable, at rest and right after "
+          + "puts), txn, mixed, lease, watch, loaded (one large member: load, memory, "
+          + "paging, snapshot, restarts), catch-up (adding a fourth member), failover, "
+          + "start, and memory (minutes of puts).",
       "",
       "  bench compare --systems etcd,etcd    self-check: ratios should be near 1",
       "  bench compare --members 1 --cases put --clients 100 --rounds 5"

@@ -35,7 +35,8 @@ public final class LoadCommands {
   private static final String CONSISTENCY =
       "Read consistency: l (linearizable) or s (serializable).";
   private static final String KEYS_MUST_EXIST =
-      "The keys must exist. Write them first: bench put --sequential-keys --key-space-size=N --total=N";
+      "The keys must exist. Write them first: bench put --sequential-keys "
+          + "--key-space-size=N --total=N";
 
   private LoadCommands() {}
 
@@ -74,7 +75,9 @@ public final class LoadCommands {
       name = "txn",
       description = {
         "Runs transactions.",
-        "put writes --ops keys. compare checks the same keys first. mixed runs both reading and writing transactions, and the keys must exist (see bench range --help)."
+        "put writes --ops keys. compare checks the same keys first. mixed runs both"
+            + " reading and writing transactions, and the keys must exist (see bench "
+            + "range --help)."
       })
   public static final class Txn implements Callable<Integer> {
     @Mixin LoadOptions load = new LoadOptions();
@@ -135,7 +138,9 @@ public final class LoadCommands {
       name = "watch",
       description = {
         "Watches keys, writes them, and measures event latency and throughput.",
-        "Watchers are spread evenly over the key space. --total, --duration, --rate and --clients control the puts. The run ends when every watcher has received all its events.",
+        "Watchers are spread evenly over the key space. --total, --duration, --rate"
+            + " and --clients control the puts. The run ends when every watcher has "
+            + "received all its events.",
         "",
         "  bench watch --watchers 1000 --rate 100 --total 1000     latency",
         "  bench watch --watchers 1000 --clients 10 --total 2000   throughput",

@@ -62,7 +62,8 @@ final class LoadOptions {
   @Option(
       names = "--rate",
       description =
-          "Total requests per second; 0 is unlimited. With a rate, latency is measured from when a request was due.")
+          "Total requests per second; 0 is unlimited. With a rate, latency is "
+              + "measured from when a request was due.")
   double rate = 0;
 
   @Mixin WriteOutOption output = new WriteOutOption();

@@ -73,7 +73,7 @@ record LargeStoreScenario(long keys) implements BenchScenario {
     }
   }
 
-  /// Reads all keys, page after page; what the pages hold is known, so only their length is read.
+  /// Reads all keys page by page. Only the length of each response is checked.
   private double pages(BenchCluster cluster, ComparisonConfig settings) {
     var ofAll = new LoadKeys(settings.keySize(), keys, true);
     try (var connections = cluster.connectToLeader(1)) {

@@ -24,7 +24,7 @@ record PerformanceTarget(double bound, boolean atLeast, boolean absolute) {
           new BenchCase(3, "put c100"), new Puts(1.4, 0.6),
           new BenchCase(3, "put c1000"), new Puts(1.8, 0.4));
 
-  /// Most seconds, as a ratio, of what is done once.
+  /// The maximum ratio of durations for one-time operations.
   private static final Map<String, Double> SECONDS =
       Map.of(
           LargeStoreScenario.PAGES, 0.1,

@@ -23,7 +23,7 @@ public final class Load {
 
   private static final long RETRY_DELAY_MILLIS = 10;
 
-  /// After so many failures in a row nothing is measured any more.
+  /// The load stops after this many consecutive failures.
   private static final int MAX_FAILURES_IN_A_ROW = 1_000;
 
   /// How long the last answers may take.

@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 /// the servers.
 ///
 /// @param template the request with blank keys
-/// @param slots where the keys stand in it
+/// @param slots the positions of the keys in the template
 /// @param stampOffset the offset of the eight-byte send timestamp, or -1 for none
 /// @param minResponseBytes a shorter response means that a wanted key was not there
 /// @param answered receives the key of each successful request
@@ -38,7 +38,7 @@ public record RequestTemplate(
 
   /// One place for a key.
   ///
-  /// @param distance how far its key lies behind the request's first one in the key space
+  /// @param distance the key's offset from the request's first key in the key space
   private record Slot(int offset, int distance) {}
 
   /// In etcd's API a version is at least 0, and that of a key that does not exist is 0.
@@ -78,7 +78,7 @@ public record RequestTemplate(
         .withMinResponseBytes(2 * keys.size());
   }
 
-  /// Transactions that put so many keys.
+  /// Transactions with `operations` puts.
   public static RequestTemplate putTxn(LoadKeys keys, int operations, int valueBytes) {
     return of(
         "put txn",
@@ -93,7 +93,7 @@ public record RequestTemplate(
         });
   }
 
-  /// Transactions that read so many keys, each of which must exist.
+  /// Transactions with `operations` reads of keys that must exist.
   public static RequestTemplate rangeTxn(LoadKeys keys, int operations, boolean serializable) {
     return of(
             "range txn",
@@ -111,7 +111,7 @@ public record RequestTemplate(
         .withMinResponseBytes(2 * keys.size() * operations);
   }
 
-  /// Transactions that compare so many keys and then put them; the comparison holds.
+  /// Transactions that compare `operations` keys and then put them. The comparisons succeed.
   public static RequestTemplate compareTxn(LoadKeys keys, int operations, int valueBytes) {
     return of(
         "compare txn",

@@ -17,7 +17,7 @@ public final class WatchLoad implements AutoCloseable {
 
   private static final long CREATE_SECONDS = 60;
 
-  /// When no event has come for so long, what is missing will not come.
+  /// Missing events count as lost after this long without any event.
   private static final long STALL_SECONDS = 10;
 
   private final Connections watching;

@@ -24,7 +24,7 @@ import org.openjdk.jmh.annotations.TearDown;
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
 public class LogAppend {
 
-  /// What stays behind the compaction point, as in a member between two snapshots.
+  /// The entries kept by log compaction, as in a member between two snapshots.
   private static final long KEPT_ENTRIES = 100_000;
 
   @Param({"1", "100", "1000"})

@@ -27,7 +27,7 @@ public final class Puts {
     return Command.Put.of(key(key), VALUE);
   }
 
-  /// As it stands in the log.
+  /// The put encoded as a log entry.
   static byte[] entry(long key) {
     return CommandCodec.encode(key + 1, put(key));
   }

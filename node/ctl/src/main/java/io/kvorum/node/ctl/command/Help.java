@@ -50,8 +50,9 @@ public final class Help {
     text.append(
         """
 
-        Exit codes: 0 success, 1 request failed, 2 no connection, 3 invalid input, 4 unsupported format
-        or option, 5 interrupted or watch canceled, 6 I/O error, 128 bad arguments.
+        Exit codes: 0 success, 1 request failed, 2 no connection, 3 invalid input,
+        4 unsupported format or option, 5 interrupted or watch canceled, 6 I/O error,
+        128 bad arguments.
         Run '%s <command> --help' for details of a command.
         """
             .formatted(PROGRAM));

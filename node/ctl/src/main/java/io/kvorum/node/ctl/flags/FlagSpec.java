@@ -14,7 +14,7 @@ public record FlagSpec(String name, char letter, Kind kind, String fallback, Str
     NUMBER("n"),
     TEXT("text"),
     LIST("a,b,..."),
-    DURATION("5s");
+    DURATION("time");
 
     private final String placeholder;
 

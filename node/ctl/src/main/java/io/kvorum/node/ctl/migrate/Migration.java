@@ -97,7 +97,11 @@ final class Migration {
     long keys = target.count(0);
     if (keys > 0 && !options.overwrite()) {
       throw CtlFailure.error(
-          ("the target already has %d keys%s; nothing was written. Use --overwrite to make it equal to the source (this deletes other keys, and resumes an interrupted run), --prefix to migrate only some keys, or --keep-revisions if the target was restored from a snapshot of the source")
+          ("the target already has %d keys%s; nothing was written. Use --overwrite "
+                  + "to make it equal to the source (this deletes other keys, and resumes an"
+                  + " interrupted run), --prefix to migrate only some keys, or "
+                  + "--keep-revisions if the target was restored from a snapshot of the "
+                  + "source")
               .formatted(keys, source.scope().isEverything() ? "" : " under the prefix"));
     }
   }

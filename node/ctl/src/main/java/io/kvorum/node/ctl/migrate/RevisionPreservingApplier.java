@@ -125,7 +125,9 @@ final class RevisionPreservingApplier implements ChangeApplier {
     List<RequestOp> operations = withRanges(changes);
     if (operations.size() > maxOperations) {
       throw CtlFailure.error(
-          ("revision %d of the source changes %d keys, but a transaction is limited to %d operations: raise --max-txn-ops on the target's members and for this command")
+          ("revision %d of the source changes %d keys, but a transaction is limited"
+                  + " to %d operations: raise --max-txn-ops on the target's members and for "
+                  + "this command")
               .formatted(revision, changes.size(), maxOperations));
     }
     return operations;

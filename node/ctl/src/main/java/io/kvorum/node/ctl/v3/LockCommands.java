@@ -40,8 +40,8 @@ public final class LockCommands {
                       "ttl", 10, "seconds until the lock is released if this process dies"))
               .withDetails(
                   """
-                  COMMAND gets ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment, and lock exits with
-                  its exit code. If COMMAND has flags, write -- before it.
+                  COMMAND gets ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment, and lock
+                  exits with its exit code. If COMMAND has flags, write -- before it.
                   """),
           Subcommand.of(
               "elect NAME [PROPOSAL]",

@@ -38,7 +38,8 @@ public final class MaintenanceCommands {
           Subcommand.of(
                   "alarm disarm", "disarm all alarms and list them", MaintenanceCommands::disarm)
               .withDetails(
-                  "Fix the cause first (for NOSPACE, free some space), or the alarm is raised again."),
+                  "Fix the cause first (for NOSPACE, free some space), or the alarm"
+                      + " is raised again."),
           Subcommand.of(
                   "defrag",
                   "release the unused disk space of each endpoint",

@@ -30,8 +30,8 @@ public final class TxnCommand {
               FlagSpec.toggle("interactive", "print a prompt before each group").withLetter('i'))
           .withDetails(
               """
-              Reads three groups of lines, each ended by an empty line: the comparisons, the requests
-              to run if all comparisons succeed, and the requests to run otherwise.
+              Reads three groups of lines, each ended by an empty line: the comparisons, the
+              requests to run if all comparisons succeed, and the requests to run otherwise.
                 comparison: TARGET("key") OP "value"
                   OP:       = != < >
                   TARGET:   version (ver), create (c), mod (m), value (val), lease (hexadecimal ID)
