@@ -2,20 +2,27 @@ package io.kvorum.checks;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
-/// The direction of dependencies, over the compiled classes of the product.
+/// The direction of dependencies, within modules. Maven guards the borders between modules.
 @Order(2)
 final class LayersTest {
 
   private static final JavaClasses ALL = compiled();
 
+  /// Every package is a slice of its own, root packages and subpackages included.
   @Test
-  void core_knowsNothingOfTheWorld() {
+  void packages_haveNoCycles() {
+    slices().matching("io.kvorum.(**)").should().beFreeOfCycles().check(ALL);
+  }
+
+  @Test
+  void core_usesOnlyTheJdksBasicTypes() {
     classes()
         .that()
         .resideInAPackage("io.kvorum.node.core..")
@@ -92,25 +99,7 @@ final class LayersTest {
   }
 
   @Test
-  void simAndCtl_standBesideTheServer() {
-    noClasses()
-        .that()
-        .resideInAnyPackage("io.kvorum.node.sim..", "io.kvorum.node.ctl..")
-        .should()
-        .dependOnClassesThat()
-        .resideInAPackage("io.kvorum.node.server..")
-        .check(ALL);
-  }
-
-  @Test
-  void operator_knowsTheStoreOnlyByItsApi() {
-    noClasses()
-        .that()
-        .resideInAPackage("io.kvorum.operator..")
-        .should()
-        .dependOnClassesThat()
-        .resideInAnyPackage("io.kvorum.node.core..", "io.kvorum.node.server..")
-        .check(ALL);
+  void planner_callsNeitherKubernetesNorTheStore() {
     noClasses()
         .that()
         .resideInAPackage("io.kvorum.operator.plan..")
@@ -124,7 +113,7 @@ final class LayersTest {
     return new ClassFileImporter()
         .importPaths(
             MavenModule.all().stream()
-                .filter(module -> !module.name().startsWith("e2e/"))
+                .filter(MavenModule::hasMainCode)
                 .map(MavenModule::classes)
                 .toList());
   }

@@ -40,6 +40,11 @@ record MavenModule(String name) {
     }
   }
 
+  /// Whether it has hand-written code besides tests.
+  boolean hasMainCode() {
+    return Files.isDirectory(folder().resolve("src/main/java"));
+  }
+
   /// The folder of its compiled classes, without those of tests.
   Path classes() {
     return built("classes");
