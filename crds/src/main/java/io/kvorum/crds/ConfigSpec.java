@@ -19,45 +19,40 @@ import org.jspecify.annotations.Nullable;
         "duration(self.electionTimeout) >= duration(self.heartbeatInterval)"
             + " + duration(self.heartbeatInterval) + duration(self.heartbeatInterval)"
             + " + duration(self.heartbeatInterval) + duration(self.heartbeatInterval)",
-    message = "spec.config.electionTimeout: at least five times spec.config.heartbeatInterval")
+    message = "spec.config.electionTimeout: must be at least five times spec.config.heartbeatInterval")
 @ValidationRule(
     value = "duration(self.electionTimeout) <= duration('50s')",
-    message = "spec.config.electionTimeout: at most 50s")
+    message = "spec.config.electionTimeout: must be at most 50s")
 public record ConfigSpec(
     @Size(max = 32)
         @Pattern("^[1-9][0-9]*(Ki|Mi|Gi|Ti|k|M|G|T)?$")
         @JsonPropertyDescription(
-            "The store refuses writes when its keys and their history take more than"
-                + " this, such as 8Gi. Default: 2Gi.")
+            "Storage quota for keys and their history, such as 8Gi. The store rejects" + " writes when it exceeds the quota. Default: 2Gi.")
         @Nullable String quotaBackendBytes,
     @Default("100ms")
         @Size(max = 16)
         @Pattern("^[1-9][0-9]*(ms|s)$")
-        @JsonPropertyDescription("Time between two heartbeats of the leader.")
+        @JsonPropertyDescription("Interval between the leader's heartbeats.")
         @Nullable String heartbeatInterval,
     @Default("1s")
         @Size(max = 16)
         @Pattern("^[1-9][0-9]*(ms|s)$")
         @JsonPropertyDescription(
-            "How long a follower waits for a heartbeat before it starts an election. At"
-                + " least five times heartbeatInterval, and at most 50s.")
+            "How long a follower waits for a heartbeat before it starts an election. Must" + " be at least five times heartbeatInterval and at most 50s.")
         @Nullable String electionTimeout,
     @Min(1)
-        @JsonPropertyDescription("Log entries between two snapshots. Only upstream etcd uses it.")
+        @JsonPropertyDescription("Number of log entries between snapshots. Applies only to upstream etcd.")
         @Nullable Long snapshotCount,
-    @Min(1) @JsonPropertyDescription("Largest request in bytes. Default: 1572864.")
+    @Min(1) @JsonPropertyDescription("Maximum size of a client request in bytes. Default: 1572864.")
         @Nullable Long maxRequestBytes,
     @Min(1)
-        @JsonPropertyDescription("Largest number of operations in one transaction. Default: 128.")
+        @JsonPropertyDescription("Maximum number of operations in a transaction. Default: 128.")
         @Nullable Integer maxTxnOps,
     @JsonPropertyDescription(
-            "Lets the store delete old revisions by itself. Default: it keeps them until"
-                + " a client compacts.")
+            "Automatic compaction of old revisions. Default: revisions are kept until a" + " client compacts them.")
         @Nullable AutoCompactionSpec autoCompaction,
     @Min(1)
         @Max(1000)
         @JsonPropertyDescription(
-            "The feature level does not rise above this. Set it to status.featureLevel when you"
-                + " raise spec.version: you can then go back until you remove it. Upstream etcd"
-                + " ignores it. Default: no limit.")
+            "Upper limit for status.featureLevel. To keep a rollback possible, set it to" + " the current level when you upgrade spec.version, and remove it afterwards." + " Upstream etcd ignores it. Default: no limit.")
         @Nullable Integer maxFeatureLevel) {}

@@ -21,21 +21,19 @@ public record FailurePolicySpec(
     @Size(max = 16)
         @Pattern("^[0-9]+(s|m|h)$")
         @JsonPropertyDescription(
-            "How long the operator waits for a failed member that may come back. A member"
-                + " whose data is gone is replaced at once. Default: 2m.")
+            "How long a member must be down before the operator replaces it. A member" + " that has lost its data is replaced immediately. Default: 2m.")
         @Nullable String replaceAfter,
     @Pattern("^(Replace|Wait)$")
         @JsonPropertyDescription(
-            "What to do about a member whose node is lost: Replace or Wait. Default: Replace.")
+            "Replace: the operator replaces a member whose node is lost. Wait: it waits" + " for the node to return. Default: Replace.")
         @Nullable String nodeLost,
     @Min(1)
         @Max(100)
         @JsonPropertyDescription(
-            "Restarts in a row after which a member counts as crash-looping. Default: 5.")
+            "Number of consecutive container restarts after which a member counts as" + " failed. Default: 5.")
         @Nullable Integer crashLoopRestarts,
     @Size(max = 16)
         @Pattern("^[0-9]+(s|m|h)$")
         @JsonPropertyDescription(
-            "Shortest time between two replacements of members whose data may be intact."
-                + " Default: 10m.")
+            "Minimum time between two replacements. It does not apply to members that" + " have lost their data. Default: 10m.")
         @Nullable String minTimeBetweenReplacements) {}

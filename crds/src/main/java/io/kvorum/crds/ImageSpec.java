@@ -15,21 +15,19 @@ public record ImageSpec(
     @Pattern("^[a-z0-9]([a-z0-9._:/-]*[a-z0-9])?$")
         @Size(max = 255)
         @JsonPropertyDescription(
-            "Image name without tag. A name that ends in /etcd is run as upstream etcd."
-                + " Default: ghcr.io/kvorum/store.")
+            "Image repository, without a tag. A repository that ends in /etcd is treated" + " as upstream etcd. Default: ghcr.io/kvorum/store.")
         @Nullable String repository,
     @Pattern("^[0-9A-Za-z_][0-9A-Za-z_.-]{0,127}$")
-        @JsonPropertyDescription("Tag of the image. Default: spec.version.")
+        @JsonPropertyDescription("Image tag. Default: spec.version.")
         @Nullable String tag,
     @Pattern("^sha256:[0-9a-f]{64}$")
-        @JsonPropertyDescription("Digest of the image, in place of a tag.")
+        @JsonPropertyDescription("Image digest. If set, it is used instead of the tag.")
         @Nullable String digest,
     @Pattern("^(Always|IfNotPresent|Never)$")
-        @JsonPropertyDescription("Always, IfNotPresent or Never. Default: IfNotPresent.")
+        @JsonPropertyDescription("Image pull policy: Always, IfNotPresent or Never. Default: IfNotPresent.")
         @Nullable String pullPolicy,
     @JsonPropertyDescription("Names of the Secrets that hold registry credentials.")
         @Nullable List<String> pullSecrets,
     @JsonPropertyDescription(
-            "The program to start in place of the image's own, for images whose entry point is not"
-                + " the server. It gets etcd flags.")
+            "Overrides the image's entrypoint. Set it if the entrypoint is not the" + " server. The operator passes etcd flags as arguments.")
         @Nullable List<String> command) {}

@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record OperationStatus(
-    @JsonPropertyDescription("Number of the operation; it only grows.") @Nullable Long id,
+    @JsonPropertyDescription("Sequence number of the operation.") @Nullable Long id,
     @JsonPropertyDescription(
             "BootstrapCluster, TakeUpVolumes, AddMember, RemoveMember, ReplaceMember or"
                 + " UpdateMember.")
         @Nullable String kind,
-    @JsonPropertyDescription("The member it is about.") @Nullable String target,
-    @JsonPropertyDescription("When it began.") @Nullable String startedAt,
-    @JsonPropertyDescription("Why it was begun.") @Nullable String reason,
+    @JsonPropertyDescription("Name of the member that the operation changes.") @Nullable String target,
+    @JsonPropertyDescription("Time at which the operation started.") @Nullable String startedAt,
+    @JsonPropertyDescription("Why the operation was started.") @Nullable String reason,
     @JsonPropertyDescription("What the operator is doing or waiting for now.")
         @Nullable String message) {}

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 public record PodTemplateSpec(
     @JsonPropertyDescription("Labels and annotations that are added to each Pod.")
         @Nullable Metadata metadata,
-    @JsonPropertyDescription("Labels a node must have.") @Nullable Map<String, String> nodeSelector,
-    @JsonPropertyDescription("Taints the Pods tolerate.") @Nullable List<Toleration> tolerations,
+    @JsonPropertyDescription("Node selector of the Pods.") @Nullable Map<String, String> nodeSelector,
+    @JsonPropertyDescription("Tolerations of the Pods.") @Nullable List<Toleration> tolerations,
     @JsonPropertyDescription(
             "Affinity of the Pods. It replaces the default, which prefers a different"
                 + " node for each member.")
@@ -32,27 +32,26 @@ public record PodTemplateSpec(
                 + " prefers an even spread over zones.")
         @Nullable List<TopologySpreadConstraint> topologySpreadConstraints,
     @JsonPropertyDescription(
-            "Security context of the Pod, in place of the default, which satisfies the restricted"
-                + " Pod security standard.")
+            "Security context of the Pods. It replaces the default, which meets the" + " restricted Pod Security Standard.")
         @Nullable PodSecurityContext securityContext,
     @JsonPropertyDescription("Priority class of the Pods.") @Nullable String priorityClassName,
     @Min(1)
         @Max(3600)
         @JsonPropertyDescription(
-            "Seconds that a member gets to stop before it is killed. Default: 30.")
+            "Seconds a member has to shut down before it is killed. Default: 30.")
         @Nullable Long terminationGracePeriodSeconds,
     @PreserveUnknownFields
         @JsonPropertyDescription(
-            "A Pod spec that is merged over the operator's and over the fields beside it, as kubectl patch merges: env, sidecars, init containers, volumes, a service account. The member's container is called store. Its image, command, ports, probes and data volume stay the operator's.")
+            "A strategic merge patch for the Pod spec, applied after the other" + " podTemplate fields. Use it to add environment variables, sidecars, init" + " containers, volumes or a service account. The member's container is named" + " store. Its image, command, ports, probes and data volume cannot be changed" + " here.")
         @Nullable ObjectNode spec) {
 
   /// Labels and annotations; keys of the operator's own group are refused by its controller.
   @JsonIgnoreProperties(ignoreUnknown = true)
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Metadata(
-      @JsonPropertyDescription("Labels of each Pod. Keys that begin with kvorum.io/ are left out.")
+      @JsonPropertyDescription("Labels to add to each Pod. Keys that start with kvorum.io/ are ignored.")
           @Nullable Map<String, String> labels,
       @JsonPropertyDescription(
-              "Annotations of each Pod. Keys that begin with kvorum.io/ are left out.")
+              "Annotations to add to each Pod. Keys that start with kvorum.io/ are ignored.")
           @Nullable Map<String, String> annotations) {}
 }

@@ -9,6 +9,6 @@ import org.jspecify.annotations.Nullable;
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ReplacementStatus(
-    @JsonPropertyDescription("The member that failed.") @Nullable String member,
-    @JsonPropertyDescription("When its replacement began.") @Nullable String time,
-    @JsonPropertyDescription("Why it was replaced.") @Nullable String reason) {}
+    @JsonPropertyDescription("Name of the member that was replaced.") @Nullable String member,
+    @JsonPropertyDescription("Time at which the replacement started.") @Nullable String time,
+    @JsonPropertyDescription("Why the member was replaced.") @Nullable String reason) {}

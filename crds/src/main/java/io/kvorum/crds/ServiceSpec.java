@@ -18,12 +18,12 @@ public record ServiceSpec(
         @Nullable String type,
     @JsonPropertyDescription("Annotations of the Service, such as those of a load balancer.")
         @Nullable Map<String, String> annotations,
-    @JsonPropertyDescription("The address ranges that may use a load balancer. Default: all.")
+    @JsonPropertyDescription("Client IP ranges that may access the load balancer. Default: all.")
         @Nullable List<String> loadBalancerSourceRanges,
     @Pattern("^(SingleStack|PreferDualStack|RequireDualStack)$")
         @JsonPropertyDescription("SingleStack, PreferDualStack or RequireDualStack.")
         @Nullable String ipFamilyPolicy,
     @Size(max = 2)
         @JsonPropertyDescription(
-            "IPv4, IPv6 or both. Kubernetes does not allow the first one to change.")
+            "IPv4, IPv6 or both. The first entry cannot be changed later.")
         @Nullable List<@Pattern("^IPv[46]$") String> ipFamilies) {}

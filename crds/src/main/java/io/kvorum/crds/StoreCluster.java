@@ -64,12 +64,11 @@ import io.fabric8.kubernetes.model.annotation.Version;
     type = AdditionalPrinterColumn.Type.DATE)
 @ValidationRule(
     value = "self.metadata.name.size() <= 40",
-    message = "metadata.name: at most 40 characters, so that Pod and host names stay valid")
+    message = "metadata.name: must be at most 40 characters, because Pod names and host" + " names are derived from it")
 @ValidationRule(
     value = "self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')",
     message =
-        "metadata.name: a small letter first, then small letters, digits and '-', as in Service"
-            + " names")
+        "metadata.name: must start with a lowercase letter, contain only lowercase" + " letters, digits and '-', and not end with '-'")
 public final class StoreCluster extends CustomResource<StoreClusterSpec, StoreClusterStatus>
     implements Namespaced {
 

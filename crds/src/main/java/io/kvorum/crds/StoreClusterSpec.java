@@ -23,35 +23,32 @@ public record StoreClusterSpec(
         @Max(9)
         @Default("3")
         @JsonPropertyDescription(
-            "Number of voting members. Use an odd number: 4 members survive no more"
-                + " failures than 3. With 0 all members stop and keep their volumes.")
+            "Number of voting members. Use an odd number: 4 members tolerate no more" + " failures than 3. Set it to 0 to stop all members and keep their volumes.")
         @Nullable Integer replicas,
     @Required
         @Pattern("^[0-9A-Za-z_][0-9A-Za-z_.-]{0,63}$")
-        @JsonPropertyDescription("The version of the store, which is the tag of its image.")
+        @JsonPropertyDescription("Version of the store. It is used as the image tag.")
         @Nullable String version,
     @JsonPropertyDescription(
-            "If true, the operator only reports. It changes nothing and repairs nothing.")
+            "If true, the operator only updates the status. It makes no changes and no repairs.")
         @Nullable Boolean paused,
-    @JsonPropertyDescription("Which image the members run.") @Nullable ImageSpec image,
+    @JsonPropertyDescription("Container image of the members.") @Nullable ImageSpec image,
     @Default("{\"size\": \"" + StorageSpec.DEFAULT_SIZE + "\"}")
-        @JsonPropertyDescription("The volume of each member.")
+        @JsonPropertyDescription("Persistent storage of each member.")
         @Nullable StorageSpec storage,
-    @JsonPropertyDescription("Requests and limits of each member.")
+    @JsonPropertyDescription("CPU and memory requests and limits of each member.")
         @Nullable ResourceRequirements resources,
-    @JsonPropertyDescription("Settings of the store itself.") @Nullable ConfigSpec config,
-    @JsonPropertyDescription("What is added to each member's Pod.")
+    @JsonPropertyDescription("Configuration of the store. Most fields correspond to etcd flags.") @Nullable ConfigSpec config,
+    @JsonPropertyDescription("Customizes the members' Pods.")
         @Nullable PodTemplateSpec podTemplate,
     @JsonPropertyDescription(
-            "TLS. Without this field only traffic between members is encrypted. With {}"
-                + " client traffic is encrypted, too.")
+            "TLS settings. By default only traffic between members is encrypted. Set it" + " to {} to encrypt client traffic as well.")
         @Nullable TlsSpec tls,
-    @JsonPropertyDescription("When a failed member is replaced by a new one.")
+    @JsonPropertyDescription("Controls when the operator replaces a failed member.")
         @Nullable FailurePolicySpec failurePolicy,
     @Size(max = 16)
         @JsonPropertyDescription(
-            "Times at which an edit may restart healthy members. Repairs do not wait for"
-                + " them. Default: at any time.")
+            "Time windows in which a spec change may restart healthy members. Repairs do" + " not wait for a window. Default: any time.")
         @Nullable List<MaintenanceWindowSpec> maintenanceWindows,
-    @JsonPropertyDescription("The Service by which clients reach the members.")
+    @JsonPropertyDescription("Customizes the Service that clients connect to.")
         @Nullable ServiceSpec service) {}

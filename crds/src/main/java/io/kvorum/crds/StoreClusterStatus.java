@@ -23,28 +23,28 @@ public record StoreClusterStatus(
     @StatusReplicas
         @JsonPropertyDescription("Number of members, including learners and members that are down.")
         @Nullable Integer replicas,
-    @JsonPropertyDescription("Number of voting members that answer and see the leader.")
+    @JsonPropertyDescription("Number of voting members that respond and have a leader.")
         @Nullable Integer readyReplicas,
     @JsonPropertyDescription("Number of voting members in the store's member list.")
         @Nullable Integer votingMembers,
-    @JsonPropertyDescription("How many voting members must answer for a write to succeed.")
+    @JsonPropertyDescription("Number of voting members that must be available for a write to succeed.")
         @Nullable Integer quorum,
     @LabelSelector @JsonPropertyDescription("Label selector of the members' Pods.")
         @Nullable String selector,
-    @JsonPropertyDescription("ID of the cluster in the store, in hex. Never changes.")
+    @JsonPropertyDescription("Cluster ID in hexadecimal. It never changes.")
         @Nullable String clusterID,
     @JsonPropertyDescription("Value of --initial-cluster-token for the members.")
         @Nullable String clusterToken,
-    @JsonPropertyDescription("True once the cluster was formed; it is never formed again.")
+    @JsonPropertyDescription("True once the cluster has been bootstrapped. It is never bootstrapped again.")
         @Nullable Boolean bootstrapped,
-    @JsonPropertyDescription("The highest number given to a member so far.")
+    @JsonPropertyDescription("Highest number used in a member name so far. Numbers are never reused.")
         @Nullable Integer lastSerial,
     @JsonPropertyDescription("Name of the leader.") @Nullable String leader,
     @JsonPropertyDescription("Lowest version that a member reports.") @Nullable String version,
-    @JsonPropertyDescription("The members, by name.") @Nullable List<MemberStatus> members,
-    @JsonPropertyDescription("The change that is under way, if any. There is at most one.")
+    @JsonPropertyDescription("Status of each member.") @Nullable List<MemberStatus> members,
+    @JsonPropertyDescription("The membership change or restart in progress, if any. Only one runs at a time.")
         @Nullable OperationStatus operation,
-    @JsonPropertyDescription("Number of the latest operation; it only grows.")
+    @JsonPropertyDescription("Sequence number of the latest operation.")
         @Nullable Long lastOperationID,
     @JsonPropertyDescription("The latest replacement of a failed member.")
         @Nullable ReplacementStatus lastReplacement,
@@ -54,22 +54,19 @@ public record StoreClusterStatus(
                 + " MembersUpToDate, ClusterIDConsistent, AlarmsClear, OperatorReachesMembers,"
                 + " SpecAccepted, CertificatesReady, SurvivesZoneLoss.")
         @Nullable List<Condition> conditions,
-    @JsonPropertyDescription("Healthy, Working, Degraded, Stalled, Down, Unknown or Hibernated.")
+    @JsonPropertyDescription("Overall health in one word: Healthy, Working, Degraded, Stalled, Down," + " Unknown or Hibernated.")
         @Nullable String verdict,
     @JsonPropertyDescription(
-            "How many more voters may fail, or be drained, before the cluster stops serving.")
+            "Number of additional voting members that can fail or be drained before the" + " cluster loses quorum.")
         @Nullable Integer mayFail,
     @JsonPropertyDescription(
-            "Whether the defaults of spec.tls apply. False for a cluster that was created"
-                + " before they existed, until its spec is edited.")
+            "True if the defaults of spec.tls apply. It is false for a cluster created by" + " an operator older than 0.1.0, until its spec is edited.")
         @Nullable Boolean tlsDefaults,
     @JsonPropertyDescription(
-            "For the operator's own use: the last Pod settings that worked, as JSON. A"
-                + " lost Pod is recreated from them while the current settings would fail.")
+            "Internal: the last Pod settings that worked, as JSON. The operator uses them" + " to recreate a lost Pod while the current settings are invalid.")
         @Nullable String acceptedPod,
     @JsonPropertyDescription(
-            "Feature level of the cluster. It never falls. spec.version can go back to any"
-                + " version that knows this level. Absent with upstream etcd.")
+            "Version of the protocol and data format that all members use. It never" + " decreases. You can roll spec.version back to any version that supports this" + " level. Not set for upstream etcd.")
         @Nullable Integer featureLevel) {
 
   public static final StoreClusterStatus EMPTY =

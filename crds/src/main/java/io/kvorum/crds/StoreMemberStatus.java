@@ -9,19 +9,19 @@ import org.jspecify.annotations.Nullable;
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record StoreMemberStatus(
-    @JsonPropertyDescription("Joining, Learner, Voter, Suspect or Gone.") @Nullable String phase,
-    @JsonPropertyDescription("Its ID in the store, in hex, once it has one.")
+    @JsonPropertyDescription("Joining, Learner, Voter, Suspect (a voter that is down) or Gone (removed" + " from the cluster).") @Nullable String phase,
+    @JsonPropertyDescription("Member ID in hexadecimal. It is set once the member has been added.")
         @Nullable String memberID,
     @JsonPropertyDescription("Peer URL of the member in the store's member list, as last seen.")
         @Nullable String peerURL,
-    @JsonPropertyDescription("UID of the volume claim that holds its data.")
+    @JsonPropertyDescription("UID of the PersistentVolumeClaim that holds the member's data.")
         @Nullable String volumeUID,
-    @JsonPropertyDescription("Since when the operator has found the member down at every check.")
+    @JsonPropertyDescription("Start of the member's current outage.")
         @Nullable String suspectSince,
     @JsonPropertyDescription(
-            "When the operator last found the member down. It is updated once a minute.")
+            "Last time the operator saw the member down. It is updated once a minute.")
         @Nullable String suspectSeen,
-    @JsonPropertyDescription("Why it is in this phase.") @Nullable String reason) {
+    @JsonPropertyDescription("Why the member is in this phase.") @Nullable String reason) {
 
   public static final StoreMemberStatus EMPTY =
       new StoreMemberStatus(null, null, null, null, null, null, null);

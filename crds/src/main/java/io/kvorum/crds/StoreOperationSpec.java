@@ -19,28 +19,26 @@ import org.jspecify.annotations.Nullable;
     message = "spec: an operation cannot be changed; delete it and create another")
 @ValidationRule(
     value = "(self.type == 'ReplaceMember') == has(self.replaceMember)",
-    message = "spec.replaceMember: required with type ReplaceMember and with no other")
+    message = "spec.replaceMember: required when type is ReplaceMember, and not allowed otherwise")
 @ValidationRule(
     value = "self.type == 'MoveLeader' || !has(self.moveLeader)",
-    message = "spec.moveLeader: allowed only with type MoveLeader")
+    message = "spec.moveLeader: allowed only when type is MoveLeader")
 public record StoreOperationSpec(
-    @Required @JsonPropertyDescription("The StoreCluster, in the same namespace.")
+    @Required @JsonPropertyDescription("The StoreCluster to operate on. It must be in the same namespace.")
         @Nullable ClusterRef clusterRef,
     @Required
         @Size(max = 32)
         @Pattern("^(MoveLeader|ReplaceMember)$")
         @JsonPropertyDescription(
-            "MoveLeader makes another voter the leader. ReplaceMember replaces a voter by a new"
-                + " member with a new volume.")
+            "MoveLeader transfers leadership to another voting member. ReplaceMember" + " replaces a voting member with a new member on a new volume.")
         @Nullable String type,
-    @JsonPropertyDescription("Settings of the type MoveLeader.") @Nullable MoveLeader moveLeader,
-    @JsonPropertyDescription("Settings of the type ReplaceMember.")
+    @JsonPropertyDescription("Parameters for type MoveLeader.") @Nullable MoveLeader moveLeader,
+    @JsonPropertyDescription("Parameters for type ReplaceMember.")
         @Nullable ReplaceMember replaceMember,
     @Min(0)
         @Max(Integer.MAX_VALUE)
         @JsonPropertyDescription(
-            "The operation is deleted so many seconds after it has succeeded or failed. Default: it"
-                + " is kept.")
+            "Seconds after which a finished operation is deleted. Default: it is never deleted.")
         @Nullable Integer ttlSecondsAfterFinished) {
 
   /// A StoreCluster of the same namespace.
@@ -58,13 +56,12 @@ public record StoreOperationSpec(
   public record MoveLeader(
       @Size(min = 1, max = 63)
           @JsonPropertyDescription(
-              "Name of the voter that shall lead. Default: the newest healthy voter that does not"
-                  + " lead.")
+              "Name of the member that should become the leader. Default: the newest" + " healthy follower.")
           @Nullable String to) {}
 
   /// Who shall be replaced.
   @JsonIgnoreProperties(ignoreUnknown = true)
   public record ReplaceMember(
-      @Required @Size(min = 1, max = 63) @JsonPropertyDescription("Name of the voter to replace.")
+      @Required @Size(min = 1, max = 63) @JsonPropertyDescription("Name of the voting member to replace.")
           @Nullable String member) {}
 }

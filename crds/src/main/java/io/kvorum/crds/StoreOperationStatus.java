@@ -13,12 +13,11 @@ import org.jspecify.annotations.Nullable;
 public record StoreOperationStatus(
     @JsonPropertyDescription("Pending, Running, Succeeded or Failed. The last two are final.")
         @Nullable String phase,
-    @JsonPropertyDescription("The member that shall lead, or that is replaced.")
+    @JsonPropertyDescription("Name of the new leader, or of the member being replaced.")
         @Nullable String member,
-    @JsonPropertyDescription("ID of that member in the store, in hex.") @Nullable String memberID,
-    @JsonPropertyDescription("When it was the operation's turn.") @Nullable String startedAt,
-    @JsonPropertyDescription("When it succeeded or failed.") @Nullable String completedAt,
+    @JsonPropertyDescription("ID of that member, in hexadecimal.") @Nullable String memberID,
+    @JsonPropertyDescription("Time at which the operation reached the front of the queue.") @Nullable String startedAt,
+    @JsonPropertyDescription("Time at which the operation succeeded or failed.") @Nullable String completedAt,
     @JsonPropertyDescription(
-            "Ready, which is true once the operation has succeeded. Until then its reason and"
-                + " message say what is waited for, or why the operation failed.")
+            "The Ready condition is true once the operation has succeeded. Otherwise its" + " reason and message say what the operation is waiting for or why it failed.")
         @Nullable List<Condition> conditions) {}

@@ -16,25 +16,23 @@ import org.jspecify.annotations.Nullable;
 @ValidationRule(
     value = "(self.source == 'Secret') == has(self.secretRef)",
     message =
-        "tls secretRef: required with source Secret and with no other; name a Secret with tls.crt, tls.key, ca.crt")
+        "tls secretRef: required when source is Secret, and not allowed otherwise; it" + " must name a Secret with tls.crt, tls.key and ca.crt")
 @ValidationRule(
     value = "(self.source == 'CertManager') == has(self.issuerRef)",
-    message = "tls issuerRef: required with source CertManager and with no other")
+    message = "tls issuerRef: required when source is CertManager, and not allowed otherwise")
 public record TlsPlaneSpec(
     @Default("Operator")
         @Pattern("^(Operator|CertManager|Secret|None)$")
         @JsonPropertyDescription(
-            "Operator: a certificate authority that the operator makes and renews. CertManager: the issuer of issuerRef. Secret: the Secret of secretRef. None: plaintext.")
+            "Where certificates come from. Operator: the operator issues and renews them" + " with its own CA. CertManager: cert-manager issues them, using issuerRef." + " Secret: you provide them in secretRef. None: traffic is not encrypted.")
         @Nullable String source,
-    @JsonPropertyDescription("The Secret with tls.crt, tls.key and ca.crt.")
+    @JsonPropertyDescription("Secret that contains tls.crt, tls.key and ca.crt. Required when source is Secret.")
         @Nullable SecretRef secretRef,
     @Pattern("^(Required|None)$")
         @JsonPropertyDescription(
-            "Required: clients must present a certificate. None: they need none. It has"
-                + " no effect on peer, where certificates are always required. Default:"
-                + " Required.")
+            "Whether clients must present a certificate: Required or None. It is ignored" + " for peer, where certificates are always required. Default: Required.")
         @Nullable String clientAuth,
-    @JsonPropertyDescription("The issuer of cert-manager. It must fill in ca.crt.")
+    @JsonPropertyDescription("The cert-manager issuer. It must provide ca.crt. Required when source is CertManager.")
         @Nullable IssuerRef issuerRef) {
 
   /// An issuer, as cert-manager's Certificate names it.
@@ -44,7 +42,7 @@ public record TlsPlaneSpec(
       @Required @Size(min = 1, max = 253) @JsonPropertyDescription("Name of the issuer.")
           @Nullable String name,
       @JsonPropertyDescription("Issuer or ClusterIssuer. Default: Issuer.") @Nullable String kind,
-      @JsonPropertyDescription("Its API group. Default: cert-manager.io.")
+      @JsonPropertyDescription("API group of the issuer. Default: cert-manager.io.")
           @Nullable String group) {}
 
   /// A Secret of the cluster's namespace.

@@ -12,12 +12,11 @@ import org.jspecify.annotations.Nullable;
 @ValidationRule(
     value = "has(oldSelf.peer) || has(oldSelf.client) || !has(self.peer) || has(self.client)",
     message =
-        "spec.tls: with peer alone clients would not be encrypted any more; add client: {}, or client: {source: None}")
+        "spec.tls: setting only peer would turn off client encryption; add client: {}" + " to keep it, or client: {source: None} to turn it off")
 public record TlsSpec(
     @JsonPropertyDescription(
-            "TLS between members. Each member presents a certificate and requires one."
-                + " Default: {}.")
+            "Mutual TLS between members. Default: enabled, with certificates issued by" + " the operator.")
         @Nullable TlsPlaneSpec peer,
     @JsonPropertyDescription(
-            "TLS between clients and members. Default: {} if tls is {}, otherwise" + " plaintext.")
+            "TLS between clients and members. Default: enabled if spec.tls is {}," + " otherwise disabled.")
         @Nullable TlsPlaneSpec client) {}

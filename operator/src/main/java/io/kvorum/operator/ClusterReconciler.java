@@ -317,9 +317,9 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
     String text = step.getClass().getSimpleName() + ": " + step.reason();
     String result =
         switch (outcome) {
-          case Outcome.Refused(String why) -> "; Kubernetes refuses: " + why;
-          case Outcome.Conflict(String why) -> "; not made: " + why;
-          case Outcome.NotMade(String why) -> "; not made: " + why;
+          case Outcome.Refused(String why) -> "; rejected by Kubernetes: " + why;
+          case Outcome.Conflict(String why) -> "; failed: " + why;
+          case Outcome.NotMade(String why) -> "; failed: " + why;
           case Outcome.Made _, Outcome.Nothing _ -> "";
         };
     boolean quiet = step instanceof Step.Wait || step instanceof Step.Done || !result.isEmpty();

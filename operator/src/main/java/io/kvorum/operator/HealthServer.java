@@ -26,7 +26,7 @@ final class HealthServer implements AutoCloseable {
       server = HttpServer.create(address, BACKLOG);
     } catch (IOException e) {
       throw new IOException(
-          "listening on port %d: %s; choose another --health-address"
+          "cannot listen on port %d: %s; choose another --health-address"
               .formatted(options.healthPort(), e.getMessage()),
           e);
     }

@@ -52,12 +52,12 @@ final class Leadership {
   }
 
   private void won() {
-    LOG.info("operator {} leads", options.identity());
+    LOG.info("operator {} is now the leader", options.identity());
   }
 
   private void lost() {
     if (!stopping) {
-      LOG.error("operator {} lost the Lease {}, and ends", options.identity(), LEASE);
+      LOG.error("operator {} lost the Lease {} and is exiting", options.identity(), LEASE);
       Runtime.getRuntime().halt(1);
     }
   }
@@ -80,10 +80,10 @@ final class Leadership {
       if (lease != null && options.identity().equals(lease.getSpec().getHolderIdentity())) {
         lease.getSpec().setHolderIdentity(null);
         client.resource(lease).update();
-        LOG.info("operator {} gave up the Lease", options.identity());
+        LOG.info("operator {} released the Lease", options.identity());
       }
     } catch (KubernetesClientException e) {
-      LOG.warn("the Lease was not given up, and expires by itself: {}", e.getMessage());
+      LOG.warn("could not release the Lease, so it will expire: {}", e.getMessage());
     }
   }
 }

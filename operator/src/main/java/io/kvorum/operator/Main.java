@@ -86,7 +86,7 @@ public final class Main {
     prerequisites.check();
     boolean watchesNodes = prerequisites.mayWatchNodes();
     if (!watchesNodes) {
-      LOG.info("the operator may not watch Nodes: it knows no zones, and sees a lost node late");
+      LOG.info("no permission to watch Nodes: zones are unknown, and node failures are detected late");
     }
     var leadership = new Leadership(client, options);
     var metrics = new OperatorMetrics(InstantSource.system());
@@ -99,7 +99,7 @@ public final class Main {
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(operator, leadership), "stop"));
     started.set(true);
     LOG.info(
-        "operator {} runs; health on port {}; namespaces: {}",
+        "operator {} started; health on port {}; namespaces: {}",
         options.identity(),
         health.port(),
         options.namespaces().isEmpty() ? "all" : String.join(", ", options.namespaces()));

@@ -42,7 +42,7 @@ final class OperationReconciler implements Reconciler<StoreOperation> {
     String namespace = operation.getMetadata().getNamespace();
     String name = OperationText.cluster(operation);
     if (client.resources(StoreCluster.class).inNamespace(namespace).withName(name).get() == null) {
-      String message = "namespace %s has no StoreCluster %s".formatted(namespace, name);
+      String message = "StoreCluster %2$s not found in namespace %1$s".formatted(namespace, name);
       operation.setStatus(
           OperationText.status(
               operation,

@@ -17,15 +17,15 @@ import picocli.CommandLine.ParameterException;
 /// What the operator is started with: its flags, or the variables behind them.
 @Command(
     name = "kvorum operator",
-    description = "The Kvorum operator: forms, scales, repairs and updates StoreClusters.",
+    description = "The Kvorum operator creates, scales, repairs and upgrades StoreClusters.",
     mixinStandardHelpOptions = true,
     abbreviateSynopsis = true,
     sortOptions = false,
     usageHelpWidth = 120,
     footer = {
       "",
-      "It finds Kubernetes by env KUBECONFIG, else ~/.kube/config, else the Pod's service account.",
-      "Exit codes: 0 stopped by a signal, 1 failed or lost the lead, 2 wrong flag."
+      "The operator connects to Kubernetes using $KUBECONFIG, ~/.kube/config or the" + " Pod's service account, in that order.",
+      "Exit codes: 0 stopped by a signal, 1 failed or lost leadership, 2 invalid flag."
     })
 final class Options {
 
@@ -44,41 +44,40 @@ final class Options {
       names = "--namespaces",
       paramLabel = "NAME",
       split = ",",
-      description = "Look after these namespaces. Default: all. Env: WATCH_NAMESPACES.")
+      description = "Namespaces to watch. Default: all. Env: WATCH_NAMESPACES.")
   private List<String> namespaces = List.of();
 
   @Option(
       names = "--leader-elect",
       arity = "1",
       paramLabel = "BOOL",
-      description = "Let one of several operators act at a time. Default: true. Env: LEADER_ELECT.")
+      description = "Use leader election, so that only one operator replica is active. Default:" + " true. Env: LEADER_ELECT.")
   private boolean electLeader = true;
 
   @Option(
       names = "--lease-namespace",
       paramLabel = "NAME",
-      description = "The namespace of the Lease. Default: kvorum-system. Env: POD_NAMESPACE.")
+      description = "Namespace of the leader election Lease. Default: kvorum-system. Env: POD_NAMESPACE.")
   private String leaseNamespace = "kvorum-system";
 
   @Option(
       names = "--health-address",
       paramLabel = "HOST:PORT",
       description =
-          "Where /livez, /readyz and /metrics are served. Default: 0.0.0.0:8080."
-              + " Env: HEALTH_ADDRESS.")
+          "Address that serves /livez, /readyz and /metrics. Default: 0.0.0.0:8080." + " Env: HEALTH_ADDRESS.")
   private String healthAddress = "0.0.0.0:8080";
 
   @Option(
       names = "--renewals",
       paramLabel = "N",
-      description = "Restart the members of so many clusters at a time. Default: 1. Env: RENEWALS.")
+      description = "Maximum number of clusters in a rolling restart at the same time. Default:" + " 1. Env: RENEWALS.")
   private int renewals = 1;
 
   @Option(
       names = "--store-repository",
       paramLabel = "REPOSITORY",
       description =
-          "The image of members without spec.image.repository. Default: "
+          "Image repository for clusters that do not set spec.image.repository. Default: "
               + PodPolicy.DEFAULT_REPOSITORY
               + ".")
   private String storeRepository = PodPolicy.DEFAULT_REPOSITORY;
@@ -88,8 +87,7 @@ final class Options {
       paramLabel = "IMAGE",
       split = ",",
       description =
-          "What members, sidecars and init containers may run: an image, a repository, or"
-              + " PREFIX/*. Default: any.")
+          "Images that members, sidecars and init containers may use. Each entry is an" + " image, a repository, or PREFIX/*. Default: any.")
   private List<String> allowedImages = List.of();
 
   @Option(
@@ -97,8 +95,7 @@ final class Options {
       arity = "1",
       paramLabel = "BOOL",
       description =
-          "Let a StoreCluster set image.command, podTemplate.spec and"
-              + " podTemplate.securityContext. Default: true.")
+          "Allow StoreClusters to set image.command, podTemplate.spec and" + " podTemplate.securityContext. Default: true.")
   private boolean allowPodOverrides = true;
 
   private final Map<String, String> environment;
@@ -129,25 +126,25 @@ final class Options {
 
   private void check() {
     for (String name : namespaces()) {
-      require(name.matches(NAMESPACE), "--namespaces", name, "the name of a namespace");
+      require(name.matches(NAMESPACE), "--namespaces", name, "a valid namespace name");
     }
     require(
         leaseNamespace.matches(NAMESPACE),
         "--lease-namespace",
         leaseNamespace,
-        "the name of a namespace");
+        "a valid namespace name");
     require(
         healthAddress.matches("(.*:)?\\d{1,5}") && healthPort() <= LAST_PORT,
         "--health-address",
         healthAddress,
         "host:port, such as 0.0.0.0:8080");
-    require(renewals > 0, "--renewals", renewals, "a number from 1");
+    require(renewals > 0, "--renewals", renewals, "a positive number");
     // An image of upstream etcd needs other probes and flags, and can't read Kvorum's data.
     require(
         storeRepository.matches("([a-z0-9][a-z0-9._:/-]*/)?(?!etcd$)[a-z0-9._-]+"),
         "--store-repository",
         storeRepository,
-        "a repository of Kvorum's store without a tag, such as " + PodPolicy.DEFAULT_REPOSITORY);
+        "a Kvorum image repository without a tag, such as " + PodPolicy.DEFAULT_REPOSITORY);
     for (String image : allowedImages) {
       require(
           image.matches("\\w[\\w.:/@-]*(/\\*)?"),

@@ -62,13 +62,13 @@ final class Prerequisites {
 
   private static String trouble(KubernetesClientException e) {
     if (e.getCode() > 0) {
-      return "answers: " + Refusal.message(e);
+      return "returned an error: " + Refusal.message(e);
     }
     Throwable cause = e;
     while (cause.getCause() != null && !(cause instanceof ConnectException)) {
       cause = cause.getCause();
     }
-    return "can't be reached (" + cause + ")";
+    return "is unreachable (" + cause + ")";
   }
 
   private void checkDefinitions() throws Missing {
@@ -85,7 +85,7 @@ final class Prerequisites {
             .collect(Collectors.joining(", "));
     if (!missing.isEmpty()) {
       throw new Missing(
-          "Kubernetes lacks the CRDs %s; install the chart with crds.enabled=true, or run kubectl apply -k manifests"
+          ("these CRDs are not installed: %s; install the chart with crds.enabled=true," + " or run kubectl apply -k manifests")
               .formatted(missing));
     }
   }
@@ -122,9 +122,9 @@ final class Prerequisites {
     if (!missing.isEmpty()) {
       String rest =
           namespace.equals(EVERYWHERE)
-              ? "in all namespaces; bind the chart's ClusterRole to it, or name its --namespaces"
+              ? "in all namespaces; bind the chart's ClusterRole to it, or restrict the" + " operator with --namespaces"
               : "in the namespace " + namespace + "; bind the chart's Role to it there";
-      throw new Missing("its account may not " + missing + " " + rest);
+      throw new Missing("the operator's service account cannot " + missing + " " + rest);
     }
   }
 

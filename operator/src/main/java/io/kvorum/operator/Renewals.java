@@ -44,7 +44,7 @@ final class Renewals {
             && isRenewal(next.operation());
     if (begins && !underWay.contains(cluster) && underWay.size() >= most) {
       return new Step.Wait(
-          "its members are renewed after those of %s; if that is stuck, mend it or set its spec.paused"
+          ("waiting for the rolling restart of %s to finish; if that cluster is stuck," + " fix it or set its spec.paused to true")
               .formatted(names()));
     }
     if (goesOn || begins) {

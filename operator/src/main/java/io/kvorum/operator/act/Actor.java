@@ -65,7 +65,7 @@ public final class Actor {
   public Outcome perform(Settings settings, Sight sight, Step step) {
     try {
       return step.mustBeFresh() && !isUpToDate(settings, sight)
-          ? new Outcome.NotMade("the cluster's status is another by now")
+          ? new Outcome.NotMade("the StoreCluster's status changed in the meantime")
           : write(settings, sight, step);
     } catch (KubernetesClientException e) {
       if (e.getCode() == HttpURLConnection.HTTP_CONFLICT
@@ -151,7 +151,7 @@ public final class Actor {
 
   private static Outcome notOurs(HasMetadata object) {
     return new Outcome.Refused(
-        "%s %s exists and is not this cluster's"
+        "%s %s already exists and does not belong to this cluster"
             .formatted(object.getKind(), object.getMetadata().getName()));
   }
 
@@ -191,7 +191,7 @@ public final class Actor {
             .withName(add.member())
             .get();
     return there == null
-        ? new Outcome.NotMade("the record of " + add.member() + " is gone")
+        ? new Outcome.NotMade("StoreMember " + add.member() + " no longer exists")
         : onStore(sight, null, endpoint -> stores.addLearner(endpoint, add.peerUrl()));
   }
 
@@ -201,7 +201,7 @@ public final class Actor {
     StoreMember there =
         client.resources(StoreMember.class).inNamespace(namespace).withName(save.member()).get();
     if (there == null) {
-      return new Outcome.NotMade("the record of " + save.member() + " is gone");
+      return new Outcome.NotMade("StoreMember " + save.member() + " no longer exists");
     }
     StoreMember seen = sight.records().get(save.member());
     if (seen == null
@@ -209,7 +209,7 @@ public final class Actor {
             .getMetadata()
             .getResourceVersion()
             .equals(seen.getMetadata().getResourceVersion())) {
-      return new Outcome.NotMade("the record of " + save.member() + " is another by now");
+      return new Outcome.NotMade("StoreMember " + save.member() + " changed in the meantime");
     }
     if (!save.record().peerUrl().equals(save.before().peerUrl())) {
       noteScheme(namespace, save.member(), save.record());
@@ -275,7 +275,7 @@ public final class Actor {
     if (!delete.withVolume()) {
       var claim = client.persistentVolumeClaims().inNamespace(namespace).withName(name).get();
       if (claim != null && claim.getMetadata().getDeletionTimestamp() != null) {
-        return new Outcome.NotMade("the volume claim of " + name + " is being deleted by now");
+        return new Outcome.NotMade("PersistentVolumeClaim " + name + " is being deleted");
       }
     }
     return delete(client.pods().inNamespace(namespace).withName(name), name, delete.uid());
@@ -291,7 +291,7 @@ public final class Actor {
       Resource<T> resource, String name, String uid) {
     T there = resource.get();
     if (there == null || !uid.equals(there.getMetadata().getUid())) {
-      return new Outcome.NotMade(name + " is not the one that was seen any more");
+      return new Outcome.NotMade(name + " was deleted or recreated in the meantime");
     }
     resource.lockResourceVersion(there.getMetadata().getResourceVersion()).delete();
     return new Outcome.Made();
@@ -311,11 +311,11 @@ public final class Actor {
           && up.memberId().equals(Objects.requireNonNullElse(id, up.leaderId()))) {
         Endpoint endpoint = sight.endpoints().get(member.name());
         return endpoint == null
-            ? new Outcome.NotMade(member.name() + " has no address")
+            ? new Outcome.NotMade(member.name() + " has no IP address")
             : tried(endpoint, call);
       }
     }
-    return new Outcome.NotMade("the leader has no Pod that answers");
+    return new Outcome.NotMade("the leader is not responding");
   }
 
   private static Outcome tried(Endpoint endpoint, Consumer<Endpoint> call) {

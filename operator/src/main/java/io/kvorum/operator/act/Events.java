@@ -65,7 +65,7 @@ public final class Events {
     try {
       client.resource(event).create();
     } catch (KubernetesClientException e) {
-      LOG.debug("no event could be written", e);
+      LOG.debug("could not write an Event", e);
     }
   }
 

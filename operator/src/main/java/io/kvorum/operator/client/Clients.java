@@ -53,7 +53,7 @@ public final class Clients {
           .withHttpClientBuilderConsumer(http -> http.sslContext(identity, trust))
           .build();
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
-      throw new KubernetesClientException("the kubeconfig's certificates: " + e.getMessage(), e);
+      throw new KubernetesClientException("cannot read the kubeconfig's certificates: " + e.getMessage(), e);
     }
   }
 

@@ -29,21 +29,21 @@ final class Api implements AutoCloseable {
       names = {"-n", "--namespace"},
       paramLabel = "NAME",
       scope = ScopeType.INHERIT,
-      description = "The namespace. Default: that of the context.")
+      description = "Namespace to use. Default: the namespace of the current context.")
   @Nullable String namespace;
 
   @Option(
       names = "--context",
       paramLabel = "NAME",
       scope = ScopeType.INHERIT,
-      description = "The context of the kubeconfig. Default: the current one.")
+      description = "Name of the kubeconfig context to use. Default: the current context.")
   @Nullable String context;
 
   @Option(
       names = "--kubeconfig",
       paramLabel = "FILE",
       scope = ScopeType.INHERIT,
-      description = "The kubeconfig. Default: $KUBECONFIG, or ~/.kube/config.")
+      description = "Path to the kubeconfig file. Default: $KUBECONFIG, or ~/.kube/config.")
   @Nullable Path kubeconfig;
 
   private @Nullable KubernetesClient client;
@@ -105,7 +105,7 @@ final class Api implements AutoCloseable {
               .formatted(
                   name == null ? "" : name + " ",
                   allNamespaces ? "any namespace" : "namespace " + namespace(),
-                  there.isEmpty() ? "" : ", only " + names(there)));
+                  there.isEmpty() ? "" : "; found: " + names(there)));
     }
     return found;
   }
@@ -115,7 +115,7 @@ final class Api implements AutoCloseable {
     List<StoreCluster> found = clusters(name, false);
     if (found.size() > 1) {
       throw new Failure(
-          "namespace %s has several StoreClusters; name one of %s"
+          "namespace %s has several StoreClusters; specify one of %s"
               .formatted(namespace(), names(found)));
     }
     return found.getFirst();
@@ -187,12 +187,12 @@ final class Api implements AutoCloseable {
           "cannot reach %s: %s"
               .formatted(server, Objects.requireNonNullElse(root.getMessage(), "no connection"));
       case HttpURLConnection.HTTP_UNAUTHORIZED ->
-          server + " does not accept your credentials; log in again, and try kubectl get pods";
+          server + " rejected your credentials; log in again, and check with kubectl get pods";
       case HttpURLConnection.HTTP_NOT_FOUND ->
           answer.getStatus() == null
                   || answer.getStatus().getDetails() == null
                   || answer.getStatus().getDetails().getName() == null
-              ? server + " lacks one of Kvorum's CRDs; install or upgrade the operator"
+              ? server + " is missing one of Kvorum's CRDs; install or upgrade the operator"
               : Refusal.message(answer);
       default -> Refusal.message(answer);
     };

@@ -45,23 +45,23 @@ final class LogsCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "CLUSTER",
-      description = "Name of the StoreCluster. Default: the only one of the namespace.")
+      description = "Name of the StoreCluster. Optional if the namespace has only one.")
   @Nullable String name;
 
   @Option(
       names = {"-f", "--follow"},
-      description = "Go on, also with members that start later. Lines come as they arrive.")
+      description = "Stream the logs, including those of members that start later. Lines are not sorted.")
   boolean follow;
 
   @Option(
       names = {"-p", "--previous"},
-      description = "Print the logs from before the latest restart of each container.")
+      description = "Print the logs of the previous instance of each container.")
   boolean previous;
 
   @Option(
       names = "--tail",
       paramLabel = "LINES",
-      description = "How many lines of each member; -1 is all. Default: ${DEFAULT-VALUE}.")
+      description = "Number of recent lines per member, or -1 for all. Default: ${DEFAULT-VALUE}.")
   int tail = 100;
 
   private final Api api;
@@ -75,7 +75,7 @@ final class LogsCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     if (follow && previous) {
-      throw new Failure("--follow and --previous exclude each other");
+      throw new Failure("--follow and --previous cannot be used together");
     }
     StoreCluster cluster = api.cluster(name);
     if (follow) {
@@ -98,7 +98,7 @@ final class LogsCommand implements Callable<Integer> {
       try {
         lines.addAll(lines(pod, log(pod, tail).getLog()));
       } catch (KubernetesClientException e) {
-        missing.add("no log of %s: %s".formatted(Api.name(pod), api.explain(e)));
+        missing.add("cannot read the log of %s: %s".formatted(Api.name(pod), api.explain(e)));
       }
     }
     if (missing.size() == pods.size()) {
@@ -152,7 +152,7 @@ final class LogsCommand implements Callable<Integer> {
         out.println(member + " " + line);
       }
     } catch (IOException | KubernetesClientException e) {
-      out.println("the log of %s broke off: %s".formatted(member, api.explain(e)));
+      out.println("the log stream of %s was interrupted: %s".formatted(member, api.explain(e)));
     }
   }
 

@@ -15,16 +15,16 @@ import picocli.CommandLine.ScopeType;
 /// mistake in the command line. Every error is one line.
 @Command(
     name = "kubectl kvorum",
-    description = "Look at Kvorum's store clusters, and ask the operator to act on them.",
+    description = "Inspect and operate Kvorum StoreClusters.",
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "",
       "Examples:",
-      "  kubectl kvorum status              Is everything well, and what comes next?",
-      "  kubectl kvorum plan -f demo.yaml   What would this edit do?",
-      "  kubectl kvorum replace demo-2      Get a new member in place of this one.",
+      "  kubectl kvorum status              Show cluster health and what to do next.",
+      "  kubectl kvorum plan -f demo.yaml   Preview what a spec change would do.",
+      "  kubectl kvorum replace demo-2      Replace a member with a new one.",
       "",
-      "kubectl kvorum COMMAND --help tells more."
+      "Use kubectl kvorum COMMAND --help for more information about a command."
     })
 public final class Main {
 

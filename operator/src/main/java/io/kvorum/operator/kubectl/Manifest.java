@@ -35,10 +35,10 @@ record Manifest(ObjectNode object) {
               .map(each -> new Manifest((ObjectNode) each))
               .toList();
       if (found.isEmpty()) {
-        throw new Failure(file + " has no object of the kind StoreCluster");
+        throw new Failure(file + " contains no StoreCluster");
       }
       if (found.stream().anyMatch(each -> each.name().isEmpty())) {
-        throw new Failure(file + " has a StoreCluster without metadata.name");
+        throw new Failure(file + " contains a StoreCluster without metadata.name");
       }
       return found;
     } catch (NoSuchFileException e) {

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /// `kubectl kvorum members`.
-@Command(name = "members", description = "List the members with their IDs, one on each line.")
+@Command(name = "members", description = "List the members and their IDs.")
 final class MembersCommand implements Runnable {
 
   /// A member, and where it belongs.

@@ -35,7 +35,7 @@ abstract class OperationCommand implements Callable<Integer> {
       arity = "0..1",
       paramLabel = "true|false",
       fallbackValue = "true",
-      description = "Wait until the operation has finished. --wait=false returns at once.")
+      description = "Wait for the operation to finish. Use --wait=false to return immediately.")
   boolean waitForEnd = true;
 
   @Option(
@@ -56,19 +56,19 @@ abstract class OperationCommand implements Callable<Integer> {
   /// `kubectl kvorum move-leader`.
   @Command(
       name = "move-leader",
-      description = {"Make another voter the leader.", "It creates a StoreOperation."})
+      description = {"Transfer leadership to another voting member.", "The command creates a StoreOperation."})
   static final class MoveLeader extends OperationCommand {
 
     @Parameters(
         arity = "0..1",
         paramLabel = "CLUSTER",
-        description = "Name of the StoreCluster. Default: the only one of the namespace.")
+        description = "Name of the StoreCluster. Optional if the namespace has only one.")
     @Nullable String cluster;
 
     @Option(
         names = "--to",
         paramLabel = "MEMBER",
-        description = "The voter that shall lead. Default: the newest other one that is healthy.")
+        description = "Member that should become the leader. Default: the newest healthy follower.")
     @Nullable String to;
 
     MoveLeader(Api api, PrintWriter out) {
@@ -93,9 +93,8 @@ abstract class OperationCommand implements Callable<Integer> {
   @Command(
       name = "replace",
       description = {
-        "Replace a voter by a new member with a new volume.",
-        "It creates a StoreOperation. A healthy member leaves only after the new one votes. Its"
-            + " volume is then deleted, unless spec.storage.retention.onReplace is Retain."
+        "Replace a voting member with a new member on a new volume.",
+        "The command creates a StoreOperation. A healthy member is removed only after" + " the new one has become a voter. Its volume is then deleted, unless" + " spec.storage.retention.onReplace is Retain."
       })
   static final class Replace extends OperationCommand {
 
@@ -126,7 +125,7 @@ abstract class OperationCommand implements Callable<Integer> {
       try {
         return Duration.parse("PT" + text);
       } catch (DateTimeParseException _) {
-        throw new TypeConversionException("'%s' is no duration like 90s or 1h30m".formatted(text));
+        throw new TypeConversionException("'%s' is not a duration such as 90s or 1h30m".formatted(text));
       }
     }
   }
@@ -151,7 +150,7 @@ abstract class OperationCommand implements Callable<Integer> {
               .formatted(
                   Api.name(cluster),
                   member,
-                  members.isEmpty() ? "" : ", only " + String.join(", ", members)));
+                  members.isEmpty() ? "" : "; its members are " + String.join(", ", members)));
     }
     return new StoreOperationSpec.ClusterRef(Api.name(cluster));
   }
@@ -197,8 +196,7 @@ abstract class OperationCommand implements Callable<Integer> {
       Pause.betweenLooks();
     }
     throw new Failure(
-        ("StoreOperation %s has not finished, and goes on; kubectl kvorum status tells what it"
-                + " waits for, and kubectl delete kvo %1$s cancels it")
+        ("timed out waiting for StoreOperation %s, which is still in progress; check" + " it with kubectl kvorum status, or cancel it with kubectl delete kvo %1$s")
             .formatted(Api.name(created)));
   }
 

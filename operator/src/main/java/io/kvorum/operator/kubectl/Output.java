@@ -24,7 +24,7 @@ final class Output {
   @Option(
       names = {"-o", "--output"},
       paramLabel = "json|yaml",
-      description = "Print for programs instead of people.")
+      description = "Output format. Default: human-readable text.")
   @Nullable Format format;
 
   /// Prints the value for programs, or the text for people.

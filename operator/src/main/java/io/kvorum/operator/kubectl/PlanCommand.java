@@ -35,7 +35,7 @@ final class PlanCommand implements Callable<Integer> {
       names = {"-f", "--filename"},
       required = true,
       paramLabel = "FILE",
-      description = "The edited StoreCluster; - is standard input. Other objects are ignored.")
+      description = "File with the edited StoreCluster, or - for standard input. Other objects are ignored.")
   String file = "";
 
   @Mixin private final Output output = new Output();
@@ -62,7 +62,7 @@ final class PlanCommand implements Callable<Integer> {
     String namespace = manifest.namespace().orElseGet(api::namespace);
     if (api.namespace != null && !api.namespace.equals(namespace)) {
       throw new Failure(
-          "%s names the namespace %s, and -n names %s".formatted(file, namespace, api.namespace));
+          "%s specifies namespace %s, but -n specifies %s".formatted(file, namespace, api.namespace));
     }
     StoreCluster live =
         api.client()
@@ -89,20 +89,20 @@ final class PlanCommand implements Callable<Integer> {
       @Nullable StoreClusterStatus status, Settings stored, Settings edited, Observed observed) {
     var notes = new ArrayList<String>();
     if (Stream.of(Plane.values()).anyMatch(p -> !Objects.equals(stored.tls(p), edited.tls(p)))) {
-      notes.add("The certificates change first. The plan reads no Secret, and leaves that out.");
+      notes.add("Certificates are rotated first. The plan omits those steps because it does" + " not read Secrets.");
     }
     if (observed.members().stream()
         .anyMatch(member ->
             member.volume() instanceof Reading.Known<VolumeState>(VolumeState.Present claim)
                 && claim.bytes() > edited.desired().volumeBytes())) {
-      notes.add("Volumes do not shrink: they stay larger than spec.storage.size.");
+      notes.add("Volumes cannot shrink. They will stay larger than spec.storage.size.");
     }
     if (status != null
         && Objects.requireNonNullElse(status.votingMembers(), 0) > observed.members().size()) {
-      notes.add("The store has voters that somebody else added. The plan leaves them out.");
+      notes.add("The cluster has voters that the operator did not add. The plan ignores them.");
     }
     StatusView.holds(status, "Stalled", "True")
-        .ifPresent(stalled -> notes.add("The cluster is stalled now: " + stalled.getMessage()));
+        .ifPresent(stalled -> notes.add("The cluster is currently stalled: " + stalled.getMessage()));
     return notes;
   }
 }

@@ -96,7 +96,7 @@ public record PlanView(
       case PEER_SERVICE -> new Row("ApplyService", cluster + "-peer", mayFail, step.reason());
       case CLIENT_SERVICE -> new Row("ApplyService", cluster + "-client", mayFail, step.reason());
       case DISRUPTION_BUDGET ->
-          new Row("ApplyBudget", cluster, mayFail, "minAvailable for drains is " + step.value());
+          new Row("ApplyBudget", cluster, mayFail, "set the PodDisruptionBudget's minAvailable to " + step.value());
       case DELETION_WAITS -> new Row("SetRetention", cluster, mayFail, step.reason());
       case BOOTSTRAP_STATE, VOLUMES_MARKED -> new Row("", "", mayFail, step.reason());
     };
@@ -117,8 +117,8 @@ public record PlanView(
     return switch (forecast.end()) {
       case DONE -> "the operator would " + (steps == 0 ? "do nothing" : take);
       case WAITS -> first + "wait: " + forecast.why();
-      case REFUSED -> first + "refuse to make the new Pods: " + forecast.why();
-      case UNKNOWN -> first + "go on in a way that cannot be foreseen: " + forecast.why();
+      case REFUSED -> first + "refuse to create the new Pods: " + forecast.why();
+      case UNKNOWN -> first + "continue with steps that cannot be predicted: " + forecast.why();
     };
   }
 
@@ -180,7 +180,7 @@ public record PlanView(
       text.append("Volumes deleted: ").append(names(volumesDeleted)).append('\n');
     }
     if (lowestMayFail != null) {
-      text.append("At the weakest point: ").append(tolerance(lowestMayFail)).append('\n');
+      text.append("Lowest fault tolerance: ").append(tolerance(lowestMayFail)).append('\n');
     }
     notes.forEach(note -> text.append("Note: ").append(note).append('\n'));
     return text.toString();
@@ -188,10 +188,10 @@ public record PlanView(
 
   private static String tolerance(int mayFail) {
     if (mayFail < 0) {
-      return "the store does not serve";
+      return "the cluster is unavailable";
     }
     return mayFail == 0
-        ? "the store serves, and no voter may fail"
+        ? "the cluster stays available, but no voter may fail"
         : "%d %s may fail".formatted(mayFail, mayFail == 1 ? "voter" : "voters");
   }
 

@@ -42,8 +42,7 @@ import picocli.CommandLine.Parameters;
     name = "report",
     description = {
       "Write a ZIP file for a bug report.",
-      "It has the cluster's objects, events and logs, and the operator's logs. Secrets are not read."
-          + " Variables and flags that look like secrets are redacted."
+      "The file contains the cluster's objects, events and logs, and the operator's" + " logs. Secrets are not read. Variables and flags that look like secrets are" + " redacted."
     })
 final class ReportCommand implements Runnable {
 
@@ -53,13 +52,13 @@ final class ReportCommand implements Runnable {
   @Parameters(
       arity = "0..1",
       paramLabel = "CLUSTER",
-      description = "Name of the StoreCluster. Default: the only one of the namespace.")
+      description = "Name of the StoreCluster. Optional if the namespace has only one.")
   @Nullable String name;
 
   @Option(
       names = {"-f", "--file"},
       paramLabel = "FILE",
-      description = "The new file. Default: kvorum-CLUSTER-TIME.zip.")
+      description = "File to create. Default: kvorum-CLUSTER-TIME.zip.")
   @Nullable Path file;
 
   private final Api api;
@@ -81,9 +80,9 @@ final class ReportCommand implements Runnable {
     String time = DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").format(now.atZone(ZoneOffset.UTC));
     Path zip = file != null ? file : Path.of("kvorum-%s-%s.zip".formatted(Api.name(cluster), time));
     write(zip);
-    out.printf("%s has %d files. Look through them before you share it.%n", zip, files.size());
+    out.printf("%s contains %d files. Review them before you share it.%n", zip, files.size());
     if (!missing.isEmpty()) {
-      out.println("Some could not be read; missing.txt in it says which, and why.");
+      out.println("Some data could not be read. See missing.txt in the archive.");
     }
   }
 
@@ -190,7 +189,7 @@ final class ReportCommand implements Runnable {
         archive.write(redaction.scrub(each.getValue()).getBytes(StandardCharsets.UTF_8));
       }
     } catch (FileAlreadyExistsException e) {
-      throw new Failure(zip + " exists already; name a new file with --file", e);
+      throw new Failure(zip + " already exists; choose another name with --file", e);
     } catch (IOException e) {
       throw new Failure("cannot write %s: %s".formatted(zip, e), e);
     }

@@ -12,12 +12,12 @@ final class Selection {
   @Parameters(
       arity = "0..1",
       paramLabel = "CLUSTER",
-      description = "Name of the StoreCluster. Default: all of the namespace.")
+      description = "Name of the StoreCluster. Default: all in the namespace.")
   @Nullable String name;
 
   @Option(
       names = {"-A", "--all-namespaces"},
-      description = "Look in all namespaces.")
+      description = "Show clusters in all namespaces.")
   boolean allNamespaces;
 
   List<StoreCluster> clusters(Api api) {

@@ -95,7 +95,7 @@ final class Snapshot implements ClusterState, StoreState {
       return seen;
     }
     notes.add(
-        "You may not create Pods, so Kubernetes was not asked whether it takes the new ones.");
+        "You have no permission to create Pods, so the new Pods were not validated.");
     return new Observed(
         seen.now(),
         seen.latches(),
@@ -169,7 +169,7 @@ final class Snapshot implements ClusterState, StoreState {
         Map.of(),
         StatusView.holds(status, "QuorumHealthy", "True").isPresent()
             ? new Reading.Known<>(list)
-            : new Reading.Unknown<>("no quorum answers"));
+            : new Reading.Unknown<>("the cluster has no quorum"));
   }
 
   @Override
@@ -215,7 +215,7 @@ final class Snapshot implements ClusterState, StoreState {
       if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN) {
         throw e;
       }
-      notes.add("You may not read nodes, so the plan knows of no lost node and of no zone.");
+      notes.add("You have no permission to read Nodes, so the plan ignores zones and failed nodes.");
       knowsNodes = false;
       return Optional.empty();
     }

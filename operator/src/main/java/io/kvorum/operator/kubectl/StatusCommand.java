@@ -15,8 +15,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "status",
     description = {
-      "Give a verdict and the next step, then list the members.",
-      "It shows what the operator has last seen."
+      "Show cluster health, what to do next, and the members.",
+      "The information comes from the status that the operator last wrote."
     })
 final class StatusCommand implements Callable<Integer> {
 
@@ -25,7 +25,7 @@ final class StatusCommand implements Callable<Integer> {
 
   @Option(
       names = {"-w", "--watch"},
-      description = "Go on, and print again after each change.")
+      description = "Watch for changes and print the status after each one.")
   boolean watch;
 
   private final Api api;

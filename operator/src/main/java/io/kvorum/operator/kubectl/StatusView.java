@@ -50,14 +50,14 @@ public record StatusView(
 
   private static String summary(StoreClusterStatus status) {
     return switch (status.verdict()) {
-      case null -> "the operator has not reported on it";
-      case "Hibernated" -> "no member runs, and the volumes are kept";
-      case "Unknown" -> "the operator cannot tell whether it serves";
+      case null -> "the operator has not reported a status yet";
+      case "Hibernated" -> "all members are stopped, and their volumes are kept";
+      case "Unknown" -> "the operator cannot tell whether it is available";
       case "Down" -> "no quorum" + whoIsDown(status);
       default ->
           status.mayFail() == null
-              ? "it does not serve yet"
-              : "%d of %d voters serve, and %s may fail"
+              ? "it is not available yet"
+              : "%d of %d voters are healthy, and %s may fail"
                   .formatted(
                       status.readyReplicas(),
                       status.votingMembers(),
@@ -67,7 +67,7 @@ public record StatusView(
 
   private static String whoIsDown(StoreClusterStatus status) {
     String names = down(status).map(MemberStatus::name).collect(Collectors.joining(", "));
-    return names.isEmpty() ? "" : ", and no answer from " + names;
+    return names.isEmpty() ? "" : ", and no response from " + names;
   }
 
   /// The voters that do not answer: only one that answers has a version.
@@ -78,12 +78,11 @@ public record StatusView(
   private static String next(StoreCluster cluster, StoreClusterStatus status) {
     if (status.verdict() == null
         || !Objects.equals(status.observedGeneration(), cluster.getMetadata().getGeneration())) {
-      return "the operator has not seen the latest spec; if that lasts, check that it runs: "
-          + "kubectl get pods -A -l "
+      return "the operator has not seen the latest spec; if this persists, check that it" + " is running: kubectl get pods -A -l "
           + OPERATOR_LABELS;
     }
     if (Boolean.TRUE.equals(cluster.getSpec().paused())) {
-      return "set spec.paused to false; until then the operator repairs nothing";
+      return "set spec.paused to false; the operator makes no repairs while it is true";
     }
     String stall = holds(status, "Stalled", "True").map(Condition::getReason).orElse("");
     Optional<String> replace =
@@ -92,19 +91,19 @@ public record StatusView(
             .map(m -> "kubectl kvorum replace %s%s".formatted(m.name(), inNamespace(cluster)));
     return switch (status.verdict()) {
       case "Healthy" -> "nothing to do";
-      case "Working" -> "wait; the operator goes on by itself";
+      case "Working" -> "wait for the operator to finish";
       case "Hibernated" ->
-          "to wake it, kubectl scale kvc/%s --replicas=%d%s"
+          "to start it, run kubectl scale kvc/%s --replicas=%d%s"
               .formatted(
                   Api.name(cluster), Math.max(1, members(status).size()), inNamespace(cluster));
       case "Down" ->
           stall.equals("DataLost")
-              ? "restore a backup, and delete no volume that is left"
-              : "bring back their Pods or nodes, and delete no volume";
+              ? "restore a backup; do not delete the remaining volumes"
+              : "bring back their Pods or nodes; do not delete any volume";
       case "Degraded" ->
           "wait for the operator to repair it" + replace.map(", or run "::concat).orElse("");
       default ->
-          "mend what the next line names"
+          "fix the problem below"
               + replace.filter(_ -> isManual(cluster, stall)).map(", or run "::concat).orElse("");
     };
   }
@@ -195,7 +194,7 @@ public record StatusView(
       return "no leader";
     }
     return member.downSince() == null
-        ? "no answer"
+        ? "no response"
         : "down for " + age(Duration.between(Instant.parse(member.downSince()), now));
   }
 

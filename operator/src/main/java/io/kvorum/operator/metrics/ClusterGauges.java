@@ -36,16 +36,16 @@ final class ClusterGauges {
   void register() {
     gauge(
         "kvorum_cluster_voters",
-        "Voters that the spec wants, that the store lists, and that are ready.",
+        "Number of voters by state: wanted by the spec, listed as members, or ready.",
         ClusterGauges::voters,
         "state");
     gauge(
         "kvorum_cluster_quorum",
-        "Voters that must be ready for the cluster to serve.",
+        "Number of voters that must be ready for the cluster to be available.",
         (cluster, series) -> series.add(orZero(cluster.status().quorum())));
     gauge(
         "kvorum_cluster_in_service",
-        "0 while the cluster forms, sleeps or is paused; else 1.",
+        "0 while the cluster is bootstrapping, hibernated or paused, otherwise 1.",
         (cluster, series) -> series.add(cluster.isInService() ? 1 : 0));
     gauge(
         "kvorum_cluster_paused",
@@ -53,28 +53,28 @@ final class ClusterGauges {
         (cluster, series) -> series.add(cluster.paused() ? 1 : 0));
     gauge(
         "kvorum_cluster_verdict",
-        "1 for the verdict that the cluster has.",
+        "1 for the cluster's current verdict.",
         (cluster, series) -> series.add(1, String.valueOf(cluster.status().verdict())),
         "verdict");
     gauge(
         "kvorum_cluster_condition",
-        "1 for each condition, with the status and the reason that it has.",
+        "1 for each condition, labeled with its current status and reason.",
         ClusterGauges::conditions,
         "type",
         "status",
         "reason");
     gauge(
         "kvorum_cluster_operation_seconds",
-        "Age of the operation that is under way.",
+        "Age of the operation in progress.",
         this::operation,
         "kind");
     gauge(
         "kvorum_cluster_zones",
-        "Zones that have a ready voter.",
+        "Number of zones with a ready voter.",
         (cluster, series) -> series.add((double) cluster.zones()));
     gauge(
         "kvorum_certificate_expiry_timestamp_seconds",
-        "When the members' certificate or its authority expires, in seconds since 1970.",
+        "Unix time at which the members' certificate or its CA expires.",
         ClusterGauges::expiries,
         "plane");
   }

@@ -51,18 +51,18 @@ public final class OperatorMetrics implements Metrics {
   private final Histogram reconciliations =
       Histogram.builder()
           .name("kvorum_operator_reconcile_duration_seconds")
-          .help("Time of a reconciliation.")
+          .help("Duration of a reconciliation.")
           .labelNames(ClusterLabels.names("result"))
           .classicOnly()
           .classicUpperBounds(RECONCILE_SECONDS)
           .withoutExemplars()
           .register(registry);
   private final Counter operations =
-      counter("kvorum_operator_operations_total", "Operations that began.", "kind");
+      counter("kvorum_operator_operations_total", "Number of operations started.", "kind");
   private final Counter steps =
-      counter("kvorum_operator_steps_total", "Writes to Kubernetes and to the store.", "step");
+      counter("kvorum_operator_steps_total", "Number of writes to Kubernetes and to the store.", "step");
   private final Counter refusals =
-      counter("kvorum_operator_refusals_total", "Steps that were tried and not made.", "reason");
+      counter("kvorum_operator_refusals_total", "Number of steps that failed or were rejected.", "reason");
 
   /// The controller of StoreClusters, once it is registered.
   private volatile @Nullable Controller<?> controller;
@@ -71,13 +71,13 @@ public final class OperatorMetrics implements Metrics {
     new ClusterGauges(registry, clusters, clock).register();
     GaugeWithCallback.builder()
         .name("kvorum_operator_leader")
-        .help("1 if this operator reconciles, 0 if it stands by.")
+        .help("1 if this operator is the leader, 0 if it is on standby.")
         .callback(callback -> callback.call(leads() ? 1 : 0))
         .register(registry);
     String version = OperatorMetrics.class.getPackage().getImplementationVersion();
     Gauge.builder()
         .name("kvorum_operator_build_info")
-        .help("1, with the version of the operator.")
+        .help("Always 1, labeled with the operator's version.")
         .labelNames("version")
         .register(registry)
         .labelValues(Objects.requireNonNullElse(version, "unpackaged"))

@@ -93,7 +93,7 @@ public final class MemberCalls implements StoreState {
         candidates.add(up.leaderId().equals(up.memberId()) ? 0 : candidates.size(), name);
       }
     });
-    String why = "no voter answers that sees a leader";
+    String why = "no reachable voter has a leader";
     for (String name : candidates.subList(0, Math.min(LIST_ATTEMPTS, candidates.size()))) {
       try {
         return new Reading.Known<>(stores.members(Objects.requireNonNull(endpoints.get(name))));
@@ -136,12 +136,12 @@ public final class MemberCalls implements StoreState {
                         .anyMatch(
                             u -> settings.naming().isPeerUrlOf(m.getMetadata().getName(), u)));
     if (own || entry.clientUrls().isEmpty()) {
-      return new Health.Silent("it published no client URL");
+      return new Health.Silent("it advertises no client URL");
     }
     try {
       return healthAt(settings, latches, URI.create(entry.clientUrls().getFirst()));
     } catch (IllegalArgumentException e) {
-      return new Health.Silent("its client URL cannot be dialled: " + e.getMessage());
+      return new Health.Silent("its client URL is invalid: " + e.getMessage());
     }
   }
 

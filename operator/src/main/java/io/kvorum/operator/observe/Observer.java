@@ -151,7 +151,7 @@ public final class Observer {
 
   static Health health(Latches latches, @Nullable StatusOutcome outcome) {
     return switch (outcome) {
-      case null -> new Health.Silent("it has no Pod that could answer");
+      case null -> new Health.Silent("it has no running Pod");
       case StatusOutcome.Silent(var why) -> new Health.Silent(why);
       case StatusOutcome.Replied(var reply) ->
           latches.clusterId() == null || latches.clusterId().equals(reply.clusterId())
@@ -211,7 +211,7 @@ public final class Observer {
       return new Reading.Known<>(
           there == null ? new VolumeState.Absent() : volumeState(settings, record, there));
     } catch (KubernetesClientException e) {
-      return new Reading.Unknown<>("reading the volume claim: " + e.getMessage());
+      return new Reading.Unknown<>("cannot read the PersistentVolumeClaim: " + e.getMessage());
     }
   }
 

@@ -95,7 +95,7 @@ final class PodTrial {
       client.resource(wanted).dryRun(true).fieldValidation(Validation.STRICT).create();
       return "";
     } catch (KubernetesClientException e) {
-      String words = Refusal.words(e).orElse("it cannot be asked: " + e.getMessage());
+      String words = Refusal.words(e).orElse("the dry run failed: " + e.getMessage());
       boolean roomComesBack =
           older != null && !asksForMore(older, wanted) && fitsInPlaceOf(older, words);
       // The name is looked at last, when the Pod has passed everything else.

@@ -13,7 +13,7 @@ final class Bootstrap {
     }
     Observed.Supports there = s.observed().supports();
     if (!there.peerService() || there.bootstrapState() == Observed.BootstrapState.ABSENT) {
-      return Optional.of(new Step.Wait("the objects around the members cannot be made"));
+      return Optional.of(new Step.Wait("the peer Service or the bootstrap ConfigMap cannot be created"));
     }
     Optional<Member> seed = s.observed().members().stream().filter(Member::seed).findFirst();
     return Optional.of(seed.map(member -> start(s, member)).orElseGet(() -> announce(s)));
@@ -34,7 +34,7 @@ final class Bootstrap {
           s.latches()
               .allocate(serial)
               .begin(
-                  Latches.Kind.BOOTSTRAP_CLUSTER, name, s.observed().now(), "there is no cluster"),
+                  Latches.Kind.BOOTSTRAP_CLUSTER, name, s.observed().now(), "the cluster does not exist yet"),
           "BootstrapCluster begins with " + name);
     }
     String name = begun.get().target();
@@ -43,29 +43,29 @@ final class Bootstrap {
         s.naming().serial(name).orElseThrow(),
         true,
         s.naming().peerUrl(name, s.desired().peerScheme()),
-        "the cluster is formed with it");
+        "it is the first member of the cluster");
   }
 
   private static Step start(Situation s, Member seed) {
     boolean volumeKnown = seed.volume() instanceof Reading.Known<VolumeState>;
     if (!volumeKnown) {
-      return new Step.Wait("the volume of " + seed.name() + " is unknown");
+      return new Step.Wait("the PersistentVolumeClaim of " + seed.name() + " cannot be read");
     }
     if (seed.record().volumeUid() == null) {
       return s.createVolume(seed);
     }
     if (!Copies.dataIsThere(seed)) {
-      return startAgain(s, seed, "it lost its volume before the cluster was formed");
+      return startAgain(s, seed, "it lost its volume before the cluster was bootstrapped");
     }
     if (s.asksForAnotherSize(seed)) {
-      return startAgain(s, seed, "its volume claim asks for another size than spec.storage.size");
+      return startAgain(s, seed, "its unbound PersistentVolumeClaim does not match spec.storage.size");
     }
     return switch (seed.pod()) {
       case PodState.Absent() when !s.observed().refused().pod().isEmpty() ->
           new Step.Wait(s.observed().refused().pod());
       case PodState.Absent() ->
           Repairs.createPod(
-              s, seed, Step.StartsAs.TOLD_BY_CONFIG_MAP, "the cluster is formed with it");
+              s, seed, Step.StartsAs.TOLD_BY_CONFIG_MAP, "it is the first member of the cluster");
       case PodState.Present pod -> await(s, seed, pod);
     };
   }
@@ -81,8 +81,8 @@ final class Bootstrap {
   private static Step await(Situation s, Member seed, PodState.Present pod) {
     boolean down = !seed.answers() && !pod.ready() && !pod.terminating();
     if (down && (pod.life() == PodState.Life.FINISHED || s.renewable(seed, pod))) {
-      return Copies.withoutPod(seed, pod, "there is a newer template to try");
+      return Copies.withoutPod(seed, pod, "it is down; retrying with the current Pod spec");
     }
-    return new Step.Wait(seed.name() + " starts and forms the cluster");
+    return new Step.Wait(seed.name() + " is starting and will bootstrap the cluster");
   }
 }

@@ -15,7 +15,7 @@ public final class Copies {
     return step.copyTaken()
         .filter(member -> !othersHoldTheData(s, member) && mayHoldData(s, member))
         .map(member ->
-            "the volume of %s would go, and no quorum of other members is known to hold the data"
+            ("cannot delete the volume of %s until a quorum of other members is known to" + " have the data")
                 .formatted(member));
   }
 

@@ -34,15 +34,15 @@ final class Diagnosis {
   Verdict of(Member member) {
     return switch (member.health()) {
       case Health.WrongCluster(var id) when runs(member) ->
-          new Verdict.DataGone("it answers for cluster " + id);
+          new Verdict.DataGone("it reports a different cluster ID: " + id);
       case Health.WrongCluster _ -> ofSilent(member);
       case Health.Up up when isAnother(member, up) ->
-          new Verdict.Recovering("another member answers at its address");
+          new Verdict.Recovering("another member responds at its address");
       case Health.Up up ->
           new Verdict.Recovering(
               up.leaderId().isEmpty()
-                  ? "it sees no leader"
-                  : "it does not know yet that it is a voter");
+                  ? "it has no leader"
+                  : "it has not applied its promotion to voter yet");
       case Health.Silent _ -> ofSilent(member);
     };
   }
@@ -74,7 +74,7 @@ final class Diagnosis {
   static String dataGone(Member member) {
     if (member.pod() instanceof PodState.Present pod
         && pod.exitCode().orElse(0) == EXIT_IDENTITY_LOST) {
-      return "its volume no longer holds its identity";
+      return "its data directory is empty";
     }
     boolean mayLackVolume =
         !Copies.isForeign(member)
@@ -87,7 +87,7 @@ final class Diagnosis {
       case Reading.Unknown<VolumeState> _ -> "";
       case Reading.Known<VolumeState>(VolumeState.Absent()) -> "its volume is gone";
       case Reading.Known<VolumeState>(VolumeState.Foreign()) ->
-          "a volume claim of its name belongs to somebody else";
+          "its PersistentVolumeClaim name is taken by an unrelated claim";
       case Reading.Known<VolumeState>(VolumeState.Present volume) -> dataGone(member, volume);
     };
   }
@@ -95,7 +95,7 @@ final class Diagnosis {
   private static String dataGone(Member member, VolumeState.Present volume) {
     String known = member.record().volumeUid();
     if (known != null && !volume.uid().equals(known)) {
-      return "its volume was replaced by another";
+      return "its PersistentVolumeClaim was deleted and recreated";
     }
     if (volume.lost()) {
       return "its volume is lost";
@@ -110,9 +110,9 @@ final class Diagnosis {
       return nodeLost(pod.node() == NodeState.GONE ? "its node is gone" : "its node is not ready");
     }
     return switch (pod.trouble()) {
-      case UNSCHEDULABLE -> nodeLost("no node can take its Pod");
+      case UNSCHEDULABLE -> nodeLost("its Pod cannot be scheduled");
       case IMAGE -> new Verdict.NeedsOwner("its image cannot be pulled");
-      case CONFIGURATION -> new Verdict.NeedsOwner("its container cannot be configured");
+      case CONFIGURATION -> new Verdict.NeedsOwner("its container cannot be created");
       case OUT_OF_MEMORY -> new Verdict.NeedsOwner("it ran out of memory");
       case EVICTED -> new Verdict.NeverReplaced("its Pod was evicted");
       case STUCK -> ofStuck(pod);
@@ -122,9 +122,9 @@ final class Diagnosis {
 
   /// This is all that shows of a lost node where Nodes can't be read.
   private Verdict ofStuck(PodState.Present pod) {
-    String why = pod.terminating() ? "its Pod does not end" : "its Pod does not start";
+    String why = pod.terminating() ? "its Pod is stuck terminating" : "its Pod is stuck starting";
     return pod.node() == NodeState.UNKNOWN
-        ? nodeLost(why + ": its node may be lost")
+        ? nodeLost(why + " (its node may be lost)")
         : new Verdict.Failed(why);
   }
 
@@ -136,18 +136,18 @@ final class Diagnosis {
 
   private Verdict ofTroubleFree(PodState.Present pod) {
     if (pod.terminating()) {
-      return new Verdict.Recovering("its Pod is ending");
+      return new Verdict.Recovering("its Pod is terminating");
     }
     if (pod.ready()) {
       return new Verdict.NeverReplaced(
-          "Kubernetes finds it ready and the operator cannot reach it");
+          "its Pod is ready, but the operator cannot reach it");
     }
     if (pod.exitCode().orElse(0) == EXIT_BROKEN_INSTALLATION) {
-      return new Verdict.NeedsOwner("its image lacks a library, which its log names");
+      return new Verdict.NeedsOwner("its image is missing a library that is named in its log");
     }
     if (pod.exitCode().orElse(0) == EXIT_TOO_OLD) {
       return new Verdict.NeedsOwner(
-          "its version is too old for this cluster: set spec.version to the newer one again");
+          "its version is too old for this cluster; set spec.version back to the newer version");
     }
     // Another version may take sound data for damaged.
     if (EXIT_DAMAGED.contains(pod.exitCode().orElse(0))
@@ -157,11 +157,11 @@ final class Diagnosis {
     if (pod.restarts() < desired.failurePolicy().crashLoopRestarts()) {
       return new Verdict.Recovering("it is starting");
     }
-    String why = "it restarts again and again";
+    String why = "it is crash-looping";
     return provenTemplates.contains(pod.template())
         ? new Verdict.Failed(why)
         : new Verdict.NeedsOwner(
-            why + ", with settings no healthy member runs with: undo the edit");
+            why + " with settings that no healthy member uses; revert the last spec change");
   }
 
   /// The proof text of a member, if its template counts as proof.

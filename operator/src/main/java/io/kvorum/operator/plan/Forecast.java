@@ -67,7 +67,7 @@ public record Forecast(List<Entry> entries, End end, String why) {
         return waits(entries, desired, cluster.observe(), step);
       }
     }
-    return new Forecast(entries, End.UNKNOWN, "the steps do not come to an end");
+    return new Forecast(entries, End.UNKNOWN, "the plan has too many steps");
   }
 
   private static boolean takesOverData(Step step) {

@@ -50,7 +50,7 @@ final class Membership {
 
   private static String whyLeaving(Situation s, Seat seat) {
     return s.isToBeReplaced(seat)
-        ? Requests.asker(s) + " asks to replace it"
+        ? Requests.asker(s) + " requested its replacement"
         : "its volume is being deleted";
   }
 
@@ -86,15 +86,15 @@ final class Membership {
   }
 
   private static Step tooFewWithout(Seat seat) {
-    return new Step.Wait("without %s no quorum of the voters would be well".formatted(seat.name()));
+    return new Step.Wait("removing %s would leave too few healthy voters for a quorum".formatted(seat.name()));
   }
 
   static Step moveLeader(Situation s, Seat leader, String reason) {
     return s.successorOf(leader)
         .<Step>map(to ->
             new Step.MoveLeader(
-                leader.listed().id(), to.listed().id(), leader.name() + " leads: " + reason))
-        .orElseGet(() -> new Step.Wait("nobody can take the lead from " + leader.name()));
+                leader.listed().id(), to.listed().id(), leader.name() + " is the leader and must step down: " + reason))
+        .orElseGet(() -> new Step.Wait("no healthy voter can take over leadership from " + leader.name()));
   }
 
   /// A voter that will not come back makes room for a new member. One whose data is gone is first,
@@ -170,7 +170,7 @@ final class Membership {
           s,
           s.latches().replacing(replacement),
           Kind.REPLACE_MEMBER,
-          "takes the place of " + failed.name() + ": " + why);
+          "replaces " + failed.name() + ": " + why);
     }
     return Optional.of(successor.get())
         .filter(_ -> verdict instanceof Verdict.Failed)
@@ -224,17 +224,17 @@ final class Membership {
     return switch (next.pod()) {
       case PodState.Absent() ->
           Optional.of(
-              Repairs.createPod(s, next, Step.StartsAs.EXISTING, "a node must have room for it"));
+              Repairs.createPod(s, next, Step.StartsAs.EXISTING, "it must be running before the failed member is removed"));
       case PodState.Present pod
           when !pod.terminating()
               && (s.renewable(next, pod) || pod.life() == PodState.Life.FINISHED) ->
-          Optional.of(Copies.withoutPod(next, pod, "it is tried with the present template"));
+          Optional.of(Copies.withoutPod(next, pod, "retrying with the current Pod spec"));
       case PodState.Present pod ->
           pod.node().mayBeReady()
                   && pod.life() == PodState.Life.RUNNING
                   && pod.trouble() == PodState.Trouble.NONE
               ? Optional.empty()
-              : Optional.of(new Step.Wait(name + " is to take its place and has not started"));
+              : Optional.of(new Step.Wait(name + " must start before the failed member is removed"));
     };
   }
 
@@ -260,7 +260,7 @@ final class Membership {
       return Optional.of(bringIn(s, learner, learner.member()));
     }
     return s.ownVoters().size() < s.wanted()
-        ? Optional.of(new Step.Wait("learner " + learner.name() + " was added by somebody else"))
+        ? Optional.of(new Step.Wait("learner " + learner.name() + " was not added by the operator and blocks new members"))
         : Optional.empty();
   }
 
@@ -276,29 +276,29 @@ final class Membership {
     if (!seat.well()) {
       return new Step.Wait(
           s.verdict(seat) instanceof Verdict.Recovering
-              ? learner.name() + " starts as a learner"
-              : "learner %s is not well: %s".formatted(learner.name(), s.verdict(seat).why()));
+              ? learner.name() + " is starting as a learner"
+              : "learner %s is unhealthy: %s".formatted(learner.name(), s.verdict(seat).why()));
     }
     int votersAfter = s.voters().size() + 1;
     if (s.wellVoters() + 1 < Situation.quorum(votersAfter)) {
-      return new Step.Wait("with " + learner.name() + " no quorum of the voters would be well");
+      return new Step.Wait("promoting " + learner.name() + " would leave too few healthy voters for a quorum");
     }
     return joining(
         s,
         learner.name(),
-        "it follows the leader",
-        new Step.Promote(learner.name(), seat.listed().id(), "it follows the leader"));
+        "the learner is healthy",
+        new Step.Promote(learner.name(), seat.listed().id(), "the learner is healthy"));
   }
 
   private static String whyUseless(Situation s, Seat seat, Member learner) {
     if (s.ownVoters().size() >= s.wanted()) {
-      return "it is not needed any more";
+      return "it is no longer needed";
     }
     if (Copies.isDoomed(learner)) {
       return "its volume is being deleted";
     }
     if (s.asksForAnotherSize(learner)) {
-      return "its volume claim asks for another size than spec.storage.size";
+      return "its unbound PersistentVolumeClaim does not match spec.storage.size";
     }
     if (seat.well()) {
       return "";
@@ -314,7 +314,7 @@ final class Membership {
             .orElse(learner.createdAt())
             .plus(LEARNER_START_LIMIT);
     boolean late = !learner.answers() && !s.observed().now().isBefore(limit);
-    return late ? "it did not start in " + LEARNER_START_LIMIT.toMinutes() + " minutes" : "";
+    return late ? "it did not start within " + LEARNER_START_LIMIT.toMinutes() + " minutes" : "";
   }
 
   /// Runs within the operation that brings the member in, be it for growth or for a replacement.
@@ -334,7 +334,7 @@ final class Membership {
         .filter(seat -> !seat.well())
         .filter(seat -> !s.operationIs(Kind.UPDATE_MEMBER, seat.name()))
         .findFirst()
-        .map(seat -> new Step.Wait(seat.name() + " is not well: " + s.verdict(seat).why()));
+        .map(seat -> new Step.Wait(seat.name() + " is unhealthy: " + s.verdict(seat).why()));
   }
 
   /// Fewer members than wanted: one is announced, first here, then to the store.
@@ -343,7 +343,7 @@ final class Membership {
       return Optional.empty();
     }
     if (s.wellVoters() < s.voters().size()) {
-      return Optional.of(new Step.Wait("a member is added only while every voter is well"));
+      return Optional.of(new Step.Wait("a member can be added only while all voters are healthy"));
     }
     return Optional.of(
         s.operation()
@@ -374,15 +374,15 @@ final class Membership {
 
   private static String count(Situation s) {
     int members = s.ownVoters().size();
-    return "%d %s and %d wanted".formatted(members, members == 1 ? "member" : "members", s.size());
+    return "the cluster has %d %s and should have %d".formatted(members, members == 1 ? "member" : "members", s.size());
   }
 
   private static String whyAdd(Situation s) {
     return s.leaving()
         .map(seat ->
             s.isToBeReplaced(seat)
-                ? "takes the place of %s, as %s asks".formatted(seat.name(), Requests.asker(s))
-                : "takes the place of %s, whose volume is being deleted".formatted(seat.name()))
+                ? "replaces %s, as requested by %s".formatted(seat.name(), Requests.asker(s))
+                : "replaces %s, whose volume is being deleted".formatted(seat.name()))
         .orElseGet(() -> count(s));
   }
 

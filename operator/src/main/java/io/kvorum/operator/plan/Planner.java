@@ -97,7 +97,7 @@ public final class Planner {
       }
     }
     return objections.isEmpty()
-        ? new Step.Done("as desired")
+        ? new Step.Done("the cluster matches the spec")
         : new Step.Wait(objections.getFirst().why());
   }
 
@@ -105,10 +105,10 @@ public final class Planner {
     var missing = new ArrayList<Step>();
     Observed.Supports there = s.observed().supports();
     if (!there.peerService()) {
-      missing.add(support(Step.Support.PEER_SERVICE, 0, "members find each other by it"));
+      missing.add(support(Step.Support.PEER_SERVICE, 0, "members need the peer Service to reach each other"));
     }
     if (!there.clientService()) {
-      missing.add(support(Step.Support.CLIENT_SERVICE, 0, "clients find members by it"));
+      missing.add(support(Step.Support.CLIENT_SERVICE, 0, "clients need the client Service to reach the members"));
     }
     boolean formed = s.latches().bootstrapped() || s.wasFormedBefore();
     var wantedState = formed ? Observed.BootstrapState.EXISTING : Observed.BootstrapState.NEW;
@@ -118,8 +118,8 @@ public final class Planner {
               Step.Support.BOOTSTRAP_STATE,
               formed ? 0 : 1,
               formed
-                  ? "the cluster is formed and is never formed again"
-                  : "the cluster is not formed"));
+                  ? "the cluster is bootstrapped and must not be bootstrapped again"
+                  : "the cluster is not bootstrapped yet"));
     }
     disruptionBudget(s).ifPresent(missing::add);
     return Stream.concat(missing.stream(), retention(s));
@@ -132,7 +132,7 @@ public final class Planner {
     Observed.Supports there = s.observed().supports();
     var steps = new ArrayList<Step>();
     if (!there.volumesMarked()) {
-      steps.add(support(Step.Support.VOLUMES_MARKED, 0, "volumes need their labels and no owner"));
+      steps.add(support(Step.Support.VOLUMES_MARKED, 0, "volumes must have the cluster's labels and no owner reference"));
     }
     // The finalizer is the last protection of a volume that has an owner.
     if (keeps ? there.deletionWaits() && there.volumesMarked() : !there.deletionWaits()) {
@@ -140,7 +140,7 @@ public final class Planner {
           support(
               Step.Support.DELETION_WAITS,
               keeps ? 0 : 1,
-              keeps ? "volumes outlive the cluster" : "volumes are to go with the cluster"));
+              keeps ? "volumes are kept when the cluster is deleted" : "volumes are deleted with the cluster"));
     }
     return steps.stream();
   }
@@ -159,7 +159,7 @@ public final class Planner {
         ? Optional.empty()
         : Optional.of(
             support(
-                Step.Support.DISRUPTION_BUDGET, wanted, "these voters must stay during a drain"));
+                Step.Support.DISRUPTION_BUDGET, wanted, "set the minimum number of voters that must stay available during a drain"));
   }
 
   /// Whether missing voters are about to come. A drain does not wait for those that can't, unless
@@ -178,12 +178,12 @@ public final class Planner {
 
   private static Optional<Step> listAndQuorum(Situation s) {
     if (s.observed().membership() instanceof Reading.Unknown<List<Listed>>(String why)) {
-      return Optional.of(new Step.Wait("the member list is unknown: " + why));
+      return Optional.of(new Step.Wait("cannot read the member list: " + why));
     }
     if (!s.quorumIsWell()) {
       return Optional.of(
           new Step.Wait(
-              "%d of %d voters are well, and %d are needed for any change"
+              "only %d of %d voters are healthy; any change requires %d"
                   .formatted(
                       s.wellVoters(), s.voters().size(), Situation.quorum(s.voters().size()))));
     }

@@ -15,11 +15,11 @@ final class Records {
   static Stream<Step> remember(Situation s) {
     if (!s.latches().bootstrapped() && formed(s)) {
       String id = s.listKnown() ? s.observed().clusterId() : null;
-      return Stream.of(new Step.SaveLatches(s.formed(id), "the cluster is formed"));
+      return Stream.of(new Step.SaveLatches(s.formed(id), "the cluster is bootstrapped"));
     }
     if (s.latches().clusterId() == null && s.listKnown()) {
       return Stream.of(
-          new Step.SaveLatches(s.formed(s.observed().clusterId()), "the cluster has an ID"));
+          new Step.SaveLatches(s.formed(s.observed().clusterId()), "recording the cluster ID"));
     }
     // The end of an outage is first: the next one must not count from its beginning.
     return s.observed().members().stream()
@@ -54,7 +54,7 @@ final class Records {
     }
     if (seat == null) {
       Phase phase = id == null ? Phase.JOINING : Phase.GONE;
-      String reason = id == null ? "" : "it is not in the store's list any more";
+      String reason = id == null ? "" : "it is no longer in the member list";
       return new MemberRecord(phase, old.peerUrl(), id, volume, null, reason);
     }
     String url = seat.listed().peerUrl();
@@ -103,10 +103,10 @@ final class Records {
           : "it is now " + learned.phase().text() + ": " + learned.reason();
     }
     if (old.memberId() == null && learned.memberId() != null) {
-      return "the store gave it an ID";
+      return "recording its member ID";
     }
     if (old.volumeUid() == null && learned.volumeUid() != null) {
-      return "it has a volume";
+      return "recording its volume";
     }
     if (!old.peerUrl().equals(learned.peerUrl())) {
       return "its peer URL has changed";
@@ -128,8 +128,8 @@ final class Records {
         left
             ? "it left the cluster"
             : cannotJoin(member)
-                ? "a volume claim of its name belongs to somebody else"
-                : abandoned(s, member) ? "it was never announced and is not needed" : "";
+                ? "its PersistentVolumeClaim name is taken by an unrelated claim"
+                : abandoned(s, member) ? "it never joined and is no longer needed" : "";
     if (why.isEmpty()) {
       return Stream.empty();
     }
@@ -182,7 +182,7 @@ final class Records {
         .filter(stray -> !stray.terminating())
         .filter(stray -> s.seats().stream().noneMatch(seat -> sitsAs(s, seat, stray.name())))
         .map(
-            stray -> new Step.DeletePod(stray.name(), stray.uid(), true, "no member has its name"));
+            stray -> new Step.DeletePod(stray.name(), stray.uid(), true, "the Pod belongs to no member"));
   }
 
   private static boolean sitsAs(Situation s, Seat seat, String name) {
@@ -200,7 +200,7 @@ final class Records {
                 serial,
                 false,
                 seat.listed().peerUrl(),
-                "the store lists it and its record is gone"));
+                "it is in the member list but has no StoreMember"));
       }
     }
     return Optional.empty();

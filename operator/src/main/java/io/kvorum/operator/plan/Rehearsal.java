@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// broken: a lost node does not return, and lost data does not come back with a new Pod.
 final class Rehearsal {
 
-  private static final Health DOWN = new Health.Silent("it does not run");
+  private static final Health DOWN = new Health.Silent("it is not running");
 
   /// One member; mutable, because it lives.
   private static final class Part {
@@ -106,7 +106,7 @@ final class Rehearsal {
         supports,
         parts.values().stream().map(Part::member).toList(),
         leader.isEmpty()
-            ? new Reading.Unknown<>("no quorum answers")
+            ? new Reading.Unknown<>("the cluster has no quorum")
             : new Reading.Known<>(List.copyOf(list)),
         start.lastVoters(),
         Objects.requireNonNullElse(latches.clusterId(), "new"),

@@ -20,15 +20,15 @@ final class Repairs {
     }
     if (s.operation().isPresent()) {
       return Stream.of(
-          new Step.SaveLatches(s.latches().finished(), "replicas is 0: nothing is begun any more"));
+          new Step.SaveLatches(s.latches().finished(), "spec.replicas is 0, so the operation is cancelled"));
     }
     Stream<Step> pods = s.observed().members().stream().flatMap(Repairs::putToSleep);
-    return Stream.concat(pods, Stream.of(new Step.Done("replicas is 0")));
+    return Stream.concat(pods, Stream.of(new Step.Done("spec.replicas is 0")));
   }
 
   private static Stream<Step> putToSleep(Member member) {
     return member.pod() instanceof PodState.Present pod && !pod.terminating()
-        ? Stream.of(Copies.withoutPod(member, pod, "replicas is 0; its volume stays"))
+        ? Stream.of(Copies.withoutPod(member, pod, "spec.replicas is 0; its volume is kept"))
         : Stream.empty();
   }
 
@@ -64,7 +64,7 @@ final class Repairs {
                   && !volume.terminating()
               ? Stream.of(
                   new Step.GrowVolume(
-                      member.name(), s.desired().volumeBytes(), "spec.storage.size has grown"))
+                      member.name(), s.desired().volumeBytes(), "spec.storage.size was increased"))
               : Stream.empty();
     };
   }
@@ -85,14 +85,14 @@ final class Repairs {
       return Optional.empty();
     }
     if (pod.life() == PodState.Life.FINISHED) {
-      return delete(member, pod, "the Pod has terminated and is recreated");
+      return delete(member, pod, "the Pod has terminated and will be recreated");
     }
     boolean down = !member.answers() && !pod.ready();
     if (down && s.renewable(member, pod)) {
-      return delete(member, pod, "it does not run, and there is a newer template to try");
+      return delete(member, pod, "it is down; retrying with the current Pod spec");
     }
     if (isCutOffByItsPod(s, member) && s.renewable(member, pod)) {
-      return delete(member, pod, "it sees no leader, and there is a newer template to try");
+      return delete(member, pod, "it has no leader; retrying with the current Pod spec");
     }
     Seat seat = s.seatOf(member);
     if (down && seat != null && cannotJoin(s, seat, pod)) {
@@ -106,8 +106,8 @@ final class Repairs {
               pod.uid(),
               votes ? PodState.Role.LEARNER : PodState.Role.VOTER,
               votes
-                  ? "it is a learner: clients must not find it"
-                  : "it votes: clients may find it"));
+                  ? "it is a learner and must not receive client traffic"
+                  : "it is a voter and can receive client traffic"));
     }
     return Optional.empty();
   }

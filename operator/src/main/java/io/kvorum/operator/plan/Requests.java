@@ -38,11 +38,11 @@ final class Requests {
 
   private static Progress progress(Situation s, Request request) {
     if (s.desired().replicas() == 0) {
-      return failed(request, "Hibernated", "the cluster does not run: its spec.replicas is 0");
+      return failed(request, "Hibernated", "the cluster is hibernated: spec.replicas is 0");
     }
     if (s.desired().paused()) {
       return request.runs()
-          ? request.progress().to(Phase.RUNNING, "Paused", "it goes on when spec.paused is false")
+          ? request.progress().to(Phase.RUNNING, "Paused", "the operation resumes when spec.paused is false")
           : failed(request, "Paused", "the cluster is paused; set its spec.paused to false first");
     }
     Request first = s.request().orElseThrow();
@@ -59,21 +59,21 @@ final class Requests {
             .to(
                 request.progress().phase(),
                 "Queued",
-                "StoreOperation %s comes first".formatted(first.name()));
+                "waiting for StoreOperation %s to finish".formatted(first.name()));
   }
 
   private static Progress admit(Situation s, Request request) {
     if (!s.latches().bootstrapped()) {
-      return unfit(s, request, "NotFormed", "the cluster is not formed yet");
+      return unfit(s, request, "NotFormed", "the cluster is not bootstrapped yet");
     }
     if (!s.listKnown() || !s.quorumIsWell()) {
-      return unfit(s, request, "NoQuorum", "no quorum of the voters answers");
+      return unfit(s, request, "NoQuorum", "the cluster has no quorum");
     }
     if (request.member().isEmpty()) {
       return s.leader()
           .flatMap(s::successorOf)
           .map(seat -> running(request, seat.name(), seat.listed().id()))
-          .orElseGet(() -> failed(request, "NoOtherVoter", "no other voter can take the lead"));
+          .orElseGet(() -> failed(request, "NoOtherVoter", "there is no other healthy voter to transfer leadership to"));
     }
     return s.seats().stream()
         .filter(seat -> seat.member() != null && seat.name().equals(request.member()))
@@ -97,7 +97,7 @@ final class Requests {
     List<Seat> unwell = s.voters().stream().filter(voter -> !voter.well()).toList();
     String obstacle =
         switch (request.type()) {
-          case MOVE_LEADER -> seat.well() ? "" : seat.name() + " is not healthy and cannot lead";
+          case MOVE_LEADER -> seat.well() ? "" : seat.name() + " is unhealthy and cannot become the leader";
           case REPLACE_MEMBER ->
               !seat.well() || unwell.isEmpty() ? "" : healthyAndNot(seat.name(), unwell.getFirst());
         };
@@ -109,8 +109,8 @@ final class Requests {
   private static Progress running(Request request, String member, String id) {
     String message =
         switch (request.type()) {
-          case MOVE_LEADER -> "the lead is handed to " + member;
-          case REPLACE_MEMBER -> "a new member takes the place of " + member;
+          case MOVE_LEADER -> "transferring leadership to " + member;
+          case REPLACE_MEMBER -> "a new member is replacing " + member;
         };
     return new Progress(Phase.RUNNING, "Running", message, member, id);
   }
@@ -118,13 +118,13 @@ final class Requests {
   private static Progress followMove(Situation s, Request request) {
     Progress now = request.progress();
     if (s.leader().filter(seat -> seat.listed().id().equals(now.memberId())).isPresent()) {
-      return now.to(Phase.SUCCEEDED, "Succeeded", now.member() + " leads");
+      return now.to(Phase.SUCCEEDED, "Succeeded", now.member() + " is the leader");
     }
     return isOlderThan(s, request, MOVE_LIMIT)
         ? failed(
             request,
             "TimedOut",
-            "%s did not take the lead within %d seconds"
+            "%s did not become the leader within %d seconds"
                 .formatted(now.member(), MOVE_LIMIT.toSeconds()))
         : running(request, now.member(), now.memberId());
   }
@@ -147,7 +147,7 @@ final class Requests {
         ? now.to(
             Phase.SUCCEEDED,
             "Succeeded",
-            "%s has left; the voters are %s".formatted(now.member(), names(s.ownVoters())))
+            "%s was removed; the voters are %s".formatted(now.member(), names(s.ownVoters())))
         : running(request, now.member(), now.memberId());
   }
 
@@ -159,7 +159,7 @@ final class Requests {
   }
 
   private static String healthyAndNot(String healthy, Seat other) {
-    return "%s is healthy and %s is not; mend or replace that first"
+    return ("cannot replace the healthy member %s while %s is unhealthy; fix or replace" + " that member first")
         .formatted(healthy, other.name());
   }
 
@@ -171,7 +171,7 @@ final class Requests {
             s.leader()
                 .map(from ->
                     new Step.MoveLeader(
-                        from.listed().id(), to.listed().id(), asker(s) + " asks for it")));
+                        from.listed().id(), to.listed().id(), asker(s) + " requested it")));
   }
 
   /// The request whose turn it is, as messages name it.

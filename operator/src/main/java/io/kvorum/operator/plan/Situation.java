@@ -211,7 +211,7 @@ final class Situation {
   /// What is said of a voter that is not well.
   Verdict verdict(Seat seat) {
     return seat.member() == null
-        ? new Verdict.NeverReplaced("it was not added by the operator and does not answer")
+        ? new Verdict.NeverReplaced("it was not added by the operator and is not responding")
         : diagnosis().of(seat.member());
   }
 
@@ -296,7 +296,7 @@ final class Situation {
 
   Step createVolume(Member member) {
     return new Step.CreateVolume(
-        member.name(), newVolumeBytes(), schemeOf(member), "its data needs a place");
+        member.name(), newVolumeBytes(), schemeOf(member), "a new member needs a volume");
   }
 
   /// A new volume is no smaller than the others, which may have been larger once: it gets their

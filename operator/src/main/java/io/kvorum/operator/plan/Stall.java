@@ -32,7 +32,7 @@ public record Stall(String reason, String why, Optional<Member> member) {
     }
     List<Member> left = voters.stream().filter(m -> !lost.contains(m)).toList();
     String why =
-        "the data of %s is gone, and no quorum has a copy; %s"
+        "the data of %s is lost, and too few copies remain for a quorum; %s"
             .formatted(
                 names(lost),
                 left.isEmpty()
@@ -79,10 +79,10 @@ public record Stall(String reason, String why, Optional<Member> member) {
         .map(seat ->
             new Stall(
                 "ForeignMember",
-                "member %s was added by somebody else and %s; etcdctl member remove %s removes it"
+                ("member %s was not added by the operator and %s; to remove it, run etcdctl" + " member remove %s")
                     .formatted(
                         seat.name(),
-                        seat.listed().learner() ? "is still a learner" : "does not answer",
+                        seat.listed().learner() ? "is still a learner" : "is not responding",
                         seat.listed().id()),
                 Optional.empty()));
   }

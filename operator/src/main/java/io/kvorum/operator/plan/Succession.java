@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 final class Succession {
 
   /// Why a volume without a record gets one.
-  static final String TAKEN_UP = "its volume is there";
+  static final String TAKEN_UP = "its volume already exists";
 
   private Succession() {}
 
@@ -25,11 +25,11 @@ final class Succession {
     if (!earlier.ending().isEmpty()) {
       return Optional.of(
           new Step.Wait(
-              "an earlier cluster of this name is still being deleted: "
+              "a previous cluster with this name is still being deleted: "
                   + String.join(", ", earlier.ending())));
     }
     if (earlier.members()) {
-      return Optional.of(new Step.Inherit("members of an earlier cluster of this name run"));
+      return Optional.of(new Step.Inherit("adopting the running members of a previous cluster with this name"));
     }
     List<String> volumes = s.observed().existingVolumes();
     if (volumes.isEmpty() || !s.observed().members().isEmpty()) {
@@ -40,8 +40,7 @@ final class Succession {
       case UNDECIDED ->
           Optional.of(
               new Step.Wait(
-                  ("PersistentVolumeClaims %s hold data of an earlier cluster of this name; set"
-                          + " spec.storage.existingVolumes to Adopt to go on with it, or to Ignore")
+                  ("PersistentVolumeClaims %s hold data of a previous cluster with this name;" + " set spec.storage.existingVolumes to Adopt to use the data, or to Ignore to" + " start empty")
                       .formatted(String.join(", ", volumes))));
       case ADOPT -> Optional.of(adopt(s, earlier, volumes));
     };
@@ -52,18 +51,17 @@ final class Succession {
     String reason = "spec.storage.existingVolumes is Adopt";
     if (earlier.areSeveral()) {
       return new Step.Wait(
-          ("PersistentVolumeClaims hold data of several earlier clusters of this name: %s; take the"
-                  + " label kvorum.io/cluster off those that are not to be taken up")
+          ("PersistentVolumeClaims hold data of several previous clusters with this" + " name: %s; remove the label kvorum.io/cluster from those you do not want to" + " adopt")
               .formatted(
                   earlier.volumes().stream()
                       .map(each -> String.join(", ", each))
-                      .collect(Collectors.joining(" of one, ", "", " of another"))));
+                      .collect(Collectors.joining(" from one, ", "", " from another"))));
     }
     return earlier.volumes().isEmpty()
         ? new Step.SaveLatches(
             s.formed(null)
                 .begin(Kind.TAKE_UP_VOLUMES, volumes.getFirst(), s.observed().now(), reason),
-            "its volumes hold a cluster")
+            "starting the cluster from its existing volumes")
         : new Step.Inherit(reason);
   }
 

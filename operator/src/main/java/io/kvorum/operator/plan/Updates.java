@@ -41,7 +41,7 @@ final class Updates {
                 : new Step.RemoveMember(
                     learners.getFirst().name(),
                     learners.getFirst().listed().id(),
-                    "it has no room, and the voters are updated first"));
+                    "there is no capacity for it, so the voters are updated first"));
   }
 
   private static boolean isUnschedulable(Seat seat) {
@@ -84,7 +84,7 @@ final class Updates {
     return s.voters().stream()
         .filter(seat -> !seat.well())
         .findFirst()
-        .map(seat -> new Step.Wait(seat.name() + " starts with its new template"));
+        .map(seat -> new Step.Wait(seat.name() + " is starting with the new Pod spec"));
   }
 
   private static boolean outdated(Situation s, Seat seat) {
@@ -112,9 +112,9 @@ final class Updates {
   }
 
   private static Step renew(Situation s, Seat seat) {
-    String reason = outdated(s, seat) ? "its template has changed" : "its peer URL changes scheme";
+    String reason = outdated(s, seat) ? "its Pod spec has changed" : "its peer URL changes to https";
     if (s.voters().size() > 2 && !restable(s, seat)) {
-      return new Step.Wait("without " + seat.name() + " no quorum of the voters would be well");
+      return new Step.Wait("restarting " + seat.name() + " would leave too few healthy voters for a quorum");
     }
     Optional<Seat> unready = s.ownVoters().stream().filter(other -> !other.ready()).findFirst();
     if (seat.ready() && unready.isPresent()) {
@@ -135,7 +135,7 @@ final class Updates {
         && outdated(s, seat)
         && seat.member().pod() instanceof PodState.Present pod) {
       return pod.terminating()
-          ? new Step.Wait(seat.name() + " ends to start with its new template")
+          ? new Step.Wait(seat.name() + " is terminating and will restart with the new Pod spec")
           : Copies.withoutPod(seat.member(), pod, reason);
     }
     return new Step.UpdatePeerUrl(

@@ -66,7 +66,7 @@ record PodPatch(@Nullable PodSpec spec, String fault) {
     if (!changed.isEmpty()) {
       return new PodPatch(
           null,
-          "spec.podTemplate.spec changes what belongs to the operator: "
+          "spec.podTemplate.spec changes fields that the operator manages: "
               + String.join(", ", changed));
     }
     try {

@@ -47,7 +47,7 @@ public final class Failure {
   }
 
   private static String message(Exception cause) {
-    return "the operator fails at this cluster, and the rest of the status is old: "
+    return "reconciliation keeps failing, so the rest of this status is out of date: "
         + (cause instanceof KubernetesClientException e && e.getStatus() != null
             ? Refusal.message(e)
             : cause);

@@ -74,7 +74,7 @@ public final class Report {
   public record Taken(Step step, List<Decision.Objection> objections, String notMade) {
 
     String text() {
-      return notMade.isEmpty() ? step.reason() : step.reason() + "; refused: " + notMade;
+      return notMade.isEmpty() ? step.reason() : step.reason() + "; the last attempt failed: " + notMade;
     }
   }
 
@@ -369,7 +369,7 @@ public final class Report {
     return notReady()
         .map(trouble -> isNot("Ready", trouble.reason(), trouble.message()))
         .orElseGet(() ->
-            is("Ready", "AsDesired", "%d of %d members serve".formatted(wellVoters, voters())));
+            is("Ready", "AsDesired", "%d of %d members are healthy".formatted(wellVoters, voters())));
   }
 
   private Optional<Trouble> notReady() {
@@ -417,7 +417,7 @@ public final class Report {
         .map(member ->
             new Trouble(
                 "VolumeGrows",
-                "PersistentVolumeClaim %s has not grown yet; kubectl describe pvc %1$s tells why, and whether its Pod must be deleted"
+                ("PersistentVolumeClaim %s has not been expanded yet; run kubectl describe pvc" + " %1$s to see why, and whether its Pod must be restarted")
                     .formatted(member.name())));
   }
 
@@ -429,7 +429,7 @@ public final class Report {
   private Condition reconciling() {
     boolean atRest = notReady().isEmpty() || settings.desired().paused() || isAsleep();
     return atRest || stall().isPresent()
-        ? isNot("Reconciling", atRest ? "AtRest" : "Stalled", "nothing is under way")
+        ? isNot("Reconciling", atRest ? "AtRest" : "Stalled", "no change is in progress")
         : is(
             "Reconciling",
             "Working",
@@ -444,7 +444,7 @@ public final class Report {
   private Condition stalled() {
     return stall()
         .map(trouble -> is("Stalled", trouble.reason(), trouble.message()))
-        .orElseGet(() -> isNot("Stalled", "NothingInTheWay", "nobody has to do anything"));
+        .orElseGet(() -> isNot("Stalled", "NothingInTheWay", "no action is required"));
   }
 
   private Optional<Trouble> stall() {
@@ -480,7 +480,7 @@ public final class Report {
     return Optional.of(
         new Trouble(
             reason,
-            "no quorum has answered for more than %d minutes: %s"
+            "the cluster has had no quorum for more than %d minutes: %s"
                 .formatted(
                     PROGRESS_LIMIT.toMinutes(),
                     troubles().findFirst().map(Trouble::message).orElse(doing))));
@@ -506,8 +506,7 @@ public final class Report {
         ? Optional.of(
             new Trouble(
                 "Corrupt",
-                "the alarm CORRUPT stops all writes; delete the Pod and the volume claim of the member"
-                    + " that etcdctl alarm list names, then run etcdctl alarm disarm"))
+                "the CORRUPT alarm blocks all writes; find the member with etcdctl alarm" + " list, delete its Pod and PersistentVolumeClaim, then run etcdctl alarm" + " disarm"))
         : noSpace();
   }
 
@@ -520,10 +519,9 @@ public final class Report {
         .map(words ->
             new Trouble(
                 "Authentication",
-                "the store does not take the operator for root (%s), so no member is added, replaced or renewed;"
+                ("the operator cannot authenticate as root (%s), so it cannot add, replace or" + " update members;")
                         .formatted(words.group())
-                    + " run etcdctl auth disable, and enable it again when spec.tls.client requires"
-                    + " certificates and that of the members has CN=root, as with tls: {}"));
+                    + " run etcdctl auth disable, set spec.tls to {} (or require client" + " certificates and give the members one with CN=root), then enable auth again"));
   }
 
   private Optional<Trouble> noSpace() {
@@ -533,8 +531,7 @@ public final class Report {
         .map(_ ->
             new Trouble(
                 "NoSpace",
-                "the store is full and refuses writes; compact it or raise spec.config.quotaBackendBytes,"
-                    + " then run etcdctl alarm disarm"));
+                "the store has exceeded its quota and rejects writes; compact it or increase" + " spec.config.quotaBackendBytes, then run etcdctl alarm disarm"));
   }
 
   /// What Kubernetes does not take.
@@ -547,7 +544,7 @@ public final class Report {
       return Optional.of(
           new Trouble(
               "PodRefused",
-              "members keep their Pods, for the one that spec asks for would fail: " + pod));
+              "the spec would produce an invalid Pod, so existing Pods are left unchanged: " + pod));
     }
     return objections.stream()
         .findFirst()
@@ -571,7 +568,7 @@ public final class Report {
       return is(
           "QuorumHealthy",
           "Quorum",
-          "%d of %d voters are needed".formatted(voters() / 2 + 1, voters()));
+          "the cluster has quorum, which requires %d of %d voters".formatted(voters() / 2 + 1, voters()));
     }
     if (isOutOfReach()) {
       return condition("QuorumHealthy", "Unknown", "Unreachable", whyOutOfReach());
@@ -580,7 +577,7 @@ public final class Report {
         ? isNot(
             "QuorumHealthy",
             "TooFewVoters",
-            "%d of %d voters are well".formatted(wellVoters, voters()))
+            "only %d of %d voters are healthy".formatted(wellVoters, voters()))
         : isNot("QuorumHealthy", "NoAnswer", whyUnknown());
   }
 
@@ -593,8 +590,8 @@ public final class Report {
       return isNot("CertificatesReady", "Changing", tls.waiting());
     }
     return tls.expires().equals(Instant.MAX)
-        ? is("CertificatesReady", "NoneInUse", "members have no certificates")
-        : is("CertificatesReady", "Valid", "the first of them expires at " + tls.expires());
+        ? is("CertificatesReady", "NoneInUse", "TLS is disabled")
+        : is("CertificatesReady", "Valid", "the earliest certificate expires at " + tls.expires());
   }
 
   private Condition survivesZoneLoss() {
@@ -608,16 +605,16 @@ public final class Report {
           "Unknown",
           "ZonesUnknown",
           observed.members().stream().anyMatch(Report::isOnUnknownNode)
-              ? "the operator may not read Nodes, so it knows no zones"
+              ? "zones are unknown because the operator has no permission to read Nodes"
               : "not every voter runs on a node with the label " + PodTemplate.ZONE);
     }
     var fullest = Collections.max(zones.entrySet(), Map.Entry.comparingByValue());
     return wellVoters - fullest.getValue() > voters() / 2
-        ? is("SurvivesZoneLoss", "Spread", "a quorum is left when any one zone fails")
+        ? is("SurvivesZoneLoss", "Spread", "the cluster keeps quorum if any one zone fails")
         : isNot(
             "SurvivesZoneLoss",
             "OneZoneDecides",
-            "zone %s has %d of %d voters; without it there is no quorum"
+            "zone %s has %d of %d voters; the cluster loses quorum if that zone fails"
                 .formatted(fullest.getKey(), fullest.getValue(), voters()));
   }
 
@@ -627,7 +624,7 @@ public final class Report {
 
   private Condition alarmsClear() {
     return alarms().isEmpty()
-        ? is("AlarmsClear", "NoAlarm", "no member raises an alarm")
+        ? is("AlarmsClear", "NoAlarm", "no alarms are active")
         : isNot("AlarmsClear", "Alarm", String.join("; ", alarms()));
   }
 
@@ -656,11 +653,11 @@ public final class Report {
       return isNot(
           "Available",
           "Forming",
-          "%d of %d members vote".formatted(wellVoters, settings.replicas()));
+          "%d of %d members have joined as voters".formatted(wellVoters, settings.replicas()));
     }
     return writesRefused()
         .map(alarm -> isNot("Available", alarm.reason(), alarm.message()))
-        .orElseGet(() -> is("Available", "QuorumAnswers", "reads and writes are answered"));
+        .orElseGet(() -> is("Available", "QuorumAnswers", "the cluster is serving reads and writes"));
   }
 
   private boolean wasWhole() {
@@ -688,7 +685,7 @@ public final class Report {
         .findFirst()
         .or(() -> stall().filter(_ -> !quorumWell() && settings.replicas() > 0))
         .map(trouble -> is("Degraded", trouble.reason(), trouble.message()))
-        .orElseGet(() -> isNot("Degraded", "AllWell", "no member is in trouble"));
+        .orElseGet(() -> isNot("Degraded", "AllWell", "no member has a problem"));
   }
 
   private Stream<Trouble> troubles() {
@@ -704,7 +701,7 @@ public final class Report {
       return Optional.of(
           new Trouble(
               "VolumeDeleted",
-              "PersistentVolumeClaim %s was deleted; another member takes over its data before"
+              ("PersistentVolumeClaim %s was deleted; the data will be replicated to a new" + " member before the Pod is removed")
                       .formatted(member.name())
                   + " its Pod ends"));
     }
@@ -717,7 +714,7 @@ public final class Report {
               : Optional.of(new Trouble(reason(member), message(member, member.record().reason())));
       case JOINING, LEARNER ->
           cannotStart(member)
-              ? Optional.of(new Trouble(reason(member), message(member, "it does not start")))
+              ? Optional.of(new Trouble(reason(member), message(member, "it has not started")))
               : Optional.empty();
     };
   }
@@ -725,16 +722,16 @@ public final class Report {
   /// Records are not kept up without a quorum, nor while the cluster is paused.
   private Optional<Trouble> troubleOfVoter(Member member) {
     if (isCutOff(member)) {
-      return Optional.of(new Trouble("NoLeader", message(member, "it sees no leader")));
+      return Optional.of(new Trouble("NoLeader", message(member, "it has no leader")));
     }
     if (member.answers()) {
       return details(member).trouble().isEmpty()
           ? Optional.empty()
-          : Optional.of(new Trouble("Sidecar", message(member, "clients are not led to it")));
+          : Optional.of(new Trouble("Sidecar", message(member, "it receives no client traffic")));
     }
     boolean unrecorded = !listKnown || settings.desired().paused();
     return unrecorded && !member.isReady() && !isPlanned(member)
-        ? Optional.of(new Trouble(reason(member), message(member, "it does not answer")))
+        ? Optional.of(new Trouble(reason(member), message(member, "it is not responding")))
         : Optional.empty();
   }
 
@@ -789,7 +786,7 @@ public final class Report {
       return "%s: %s".formatted(member.name(), why);
     }
     String words = details(member).trouble();
-    String more = words.isEmpty() ? "kubectl logs %s tells more".formatted(member.name()) : words;
+    String more = words.isEmpty() ? "see kubectl logs %s".formatted(member.name()) : words;
     return "Pod %s: %s; %s".formatted(member.name(), why, more);
   }
 
@@ -822,12 +819,12 @@ public final class Report {
   private Condition upToDate() {
     List<String> behind = behind();
     if (behind.isEmpty()) {
-      return is("MembersUpToDate", "SameTemplate", "every Pod is what spec asks for");
+      return is("MembersUpToDate", "SameTemplate", "all Pods match the spec");
     }
     String pods = "Pods " + String.join(", ", behind);
     return Window.isOpen(settings.desired().maintenanceWindows(), observed.now())
         ? isNot("MembersUpToDate", "OlderTemplate", pods)
-        : isNot("MembersUpToDate", "Waiting", pods + " wait for spec.maintenanceWindows");
+        : isNot("MembersUpToDate", "Waiting", pods + " are waiting for a maintenance window (spec.maintenanceWindows)");
   }
 
   /// The members whose Pods are of an earlier template, or still take plaintext from peers.
@@ -850,10 +847,10 @@ public final class Report {
         return isNot(
             "ClusterIDConsistent",
             "OtherCluster",
-            "Pod %s answers for cluster %s".formatted(member.name(), id));
+            "Pod %s belongs to a different cluster (ID %s)".formatted(member.name(), id));
       }
     }
-    return is("ClusterIDConsistent", "OneCluster", "no member answers for another cluster");
+    return is("ClusterIDConsistent", "OneCluster", "no member reports a different cluster ID");
   }
 
   /// Why a member that Kubernetes finds ready does not answer the operator; empty if all do.
@@ -862,7 +859,7 @@ public final class Report {
         .filter(member -> member.isReady() && member.health() instanceof Health.Silent)
         .findFirst()
         .map(member ->
-            "Pod %s is ready and does not answer the operator: %s"
+            "Pod %s is ready, but the operator cannot reach it: %s"
                 .formatted(member.name(), ((Health.Silent) member.health()).why()))
         .orElse("");
   }
@@ -873,7 +870,7 @@ public final class Report {
       return isNot("OperatorReachesMembers", "Unreachable", why);
     }
     return is(
-        "OperatorReachesMembers", "Reachable", "every Pod that is ready answers the operator");
+        "OperatorReachesMembers", "Reachable", "the operator can reach every ready Pod");
   }
 
   /// What only the operator can judge of the spec.
@@ -885,7 +882,7 @@ public final class Report {
         return isNot(
             "SpecAccepted",
             "StorageSize",
-            "spec.storage.size: volume claim %s is larger already".formatted(member.name()));
+            ("spec.storage.size: PersistentVolumeClaim %s is already larger, and volumes" + " cannot shrink").formatted(member.name()));
       }
     }
     Optional<Trouble> refusal = refusal();
@@ -897,15 +894,15 @@ public final class Report {
       return isNot(
           "SpecAccepted",
           "TimeZone",
-          "spec.maintenanceWindows: no time zone is called %s; UTC is taken".formatted(zones));
+          "spec.maintenanceWindows: unknown time zone %s; using UTC".formatted(zones));
     }
     String reserved = settings.reservedKeys();
     return reserved.isEmpty()
-        ? is("SpecAccepted", "Valid", "every field is heeded")
+        ? is("SpecAccepted", "Valid", "the spec is valid")
         : isNot(
             "SpecAccepted",
             "ReservedKey",
-            "spec.podTemplate.metadata: %s belongs to the operator and is left out"
+            "spec.podTemplate.metadata: %s is reserved for the operator and is ignored"
                 .formatted(reserved));
   }
 

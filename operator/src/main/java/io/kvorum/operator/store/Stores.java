@@ -116,7 +116,7 @@ public final class Stores implements AutoCloseable {
       dropIfBroken(endpoint, status);
       return new StatusOutcome.Silent(why(status));
     } catch (TimeoutException e) {
-      return new StatusOutcome.Silent("no answer in time");
+      return new StatusOutcome.Silent("request timed out");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return new StatusOutcome.Silent("interrupted");
@@ -227,7 +227,7 @@ public final class Stores implements AutoCloseable {
   private static String why(Status status) {
     if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
       // Its own text holds times: it would differ at each call, and so would every status.
-      return "no answer in time";
+      return "request timed out";
     }
     String description = status.getDescription();
     String code = status.getCode().name();

@@ -69,7 +69,7 @@ public final class Bundles {
       // Kubernetes can't answer now, or another operator was faster: what was found before stands.
       if (!asked.equals(subject)) {
         found =
-            new Encryption("", "reading the Secrets: " + Refusal.message(e), false, "", Map.of());
+            new Encryption("", "cannot read the Secrets: " + Refusal.message(e), false, "", Map.of());
       }
     }
     subject = asked;
@@ -122,7 +122,7 @@ public final class Bundles {
     private String withAdvice(String refusal) {
       return refusal.matches(".* cannot \\w+ resource .*")
           ? refusal
-              + "; grant that to the operator (see the chart's values under rbac), or use another source"
+              + "; grant the operator this permission (see the chart's rbac values), or use" + " another certificate source"
           : refusal;
     }
 
@@ -162,7 +162,7 @@ public final class Bundles {
       Certificates source = source(spec);
       if (spec.issuerRef() != null && source.pem("tls.crt").isEmpty()) {
         String words =
-            "cert-manager has not issued yet; see kubectl describe certificate " + source.secret();
+            "cert-manager has not issued the certificate yet; see kubectl describe certificate " + source.secret();
         if (looked.isBefore(since.plus(ISSUING))) {
           return words;
         }

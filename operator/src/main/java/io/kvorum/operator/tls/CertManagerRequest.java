@@ -86,7 +86,7 @@ final class CertManagerRequest {
     } catch (KubernetesClientException e) {
       if (e.getCode() == HttpURLConnection.HTTP_NOT_FOUND) {
         throw new CertificateException(
-            "cert-manager is not installed: Kubernetes knows no Certificate", e);
+            "cert-manager is not installed: the Certificate resource type was not found", e);
       }
       throw e;
     }

@@ -35,15 +35,15 @@ final class CertificateCheck {
       requireTrust(own.chain("ca.crt"), own, asClient);
       X509Certificate leaf = own.chain("tls.crt").getFirst();
       if (!new KeyMatch(own.privateKey(), leaf.getPublicKey()).holds()) {
-        return "Secret %s: its tls.key is not the key of its tls.crt".formatted(own.secret());
+        return "Secret %s: tls.key does not match tls.crt".formatted(own.secret());
       }
       return hosts.stream()
           .filter(host -> !Trust.isFor(host, leaf))
           .findFirst()
-          .map(host -> "Secret %s: its tls.crt is not for %s".formatted(own.secret(), host))
+          .map(host -> "Secret %s: tls.crt is not valid for %s".formatted(own.secret(), host))
           .orElse("");
     } catch (CertificateException e) {
-      return "Secret %s: by its ca.crt its tls.crt cannot be trusted: %s"
+      return "Secret %s: tls.crt cannot be verified with ca.crt: %s"
           .formatted(own.secret(), e.getMessage());
     } catch (GeneralSecurityException e) {
       return "Secret %s: %s".formatted(own.secret(), e.getMessage());

@@ -29,7 +29,7 @@ public record Encryption(
   /// What can be said of it without reading a Secret.
   public static Encryption bySpec(Settings settings, List<Pod> pods) {
     String fault =
-        "spec.tls.peer: members encrypt already, and there is no way back to source None";
+        "spec.tls.peer: peer TLS is already enabled and cannot be changed back to source None";
     return settings.tls(Plane.PEER) == null && pods.stream().anyMatch(PodTemplate::encryptsToPeers)
         ? new Encryption(fault, "", false, "", Map.of())
         : NONE;

@@ -35,7 +35,7 @@ record Rotation(Certificates bundle, String waiting) {
           Stream.concat(trusted.stream(), wanted.stream()).distinct().toList()) {
         both.append(Pem.text("CERTIFICATE", each.getEncoded()));
       }
-      return new Rotation(bundle.with("ca.crt", both.toString()), "members get the new authority");
+      return new Rotation(bundle.with("ca.crt", both.toString()), "distributing the new CA to the members");
     }
     if (!bundle.pem("tls.crt").equals(source.pem("tls.crt"))) {
       // A mere renewal waits for nobody: a member that is out of reach must not let all others
@@ -49,13 +49,13 @@ record Rotation(Certificates bundle, String waiting) {
       return behind.isEmpty()
           ? new Rotation(
               bundle.with("tls.crt", source.pem("tls.crt")).with("tls.key", source.pem("tls.key")),
-              "members get the new certificate")
-          : waitingFor(bundle, behind, "trust the new authority");
+              "distributing the new certificate to the members")
+          : waitingFor(bundle, behind, "trust the new CA");
     }
     List<String> behind = wanted.containsAll(trusted) ? List.of() : members.notShowing(source);
     return behind.isEmpty()
         ? new Rotation(new Certificates(bundle.secret(), source.pems()), "")
-        : waitingFor(bundle, behind, "show the new certificate");
+        : waitingFor(bundle, behind, "present the new certificate");
   }
 
   private static Rotation waitingFor(Certificates bundle, List<String> members, String what) {

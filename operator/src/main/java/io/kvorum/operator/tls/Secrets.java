@@ -66,7 +66,7 @@ public final class Secrets {
         && (!settings.naming().cluster().equals(there.getMetadata().getLabels().get(Labels.CLUSTER))
             || Labels.clusterOf(there).isEmpty())) {
       throw new CertificateException(
-          "%s %s exists and is not this cluster's"
+          "%s %s already exists and does not belong to this cluster"
               .formatted(there.getKind(), there.getMetadata().getName()));
     }
   }
