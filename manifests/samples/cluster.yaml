@@ -1,4 +1,4 @@
-# A small cluster to try things with. Clients dial http://demo-client:2379, without TLS.
+# A small cluster to try things with. Clients connect to http://demo-client:2379, without TLS.
 # Its volumes are too small for real data: see docs/run/sizing.md.
 apiVersion: kvorum.io/v1alpha1
 kind: StoreCluster

@@ -1,7 +1,7 @@
 # The store of a kube-apiserver that runs as a Pod in the same namespace (a hosted control plane).
-# Never use it for the Kubernetes that it runs on: that one could not start its own store.
+# Never use it for the Kubernetes cluster that it runs on: that cluster could not start without its store.
 #
-# The operator makes and renews the Secret control-plane-client-app. The kube-apiserver's Pod needs:
+# The operator creates and renews the Secret control-plane-client-app. The kube-apiserver's Pod needs:
 #
 #   containers:
 #     - name: kube-apiserver
@@ -15,7 +15,7 @@
 #   volumes:
 #     - {name: store, secret: {secretName: control-plane-client-app}}
 #
-# Dial the Service, not members: a member that is replaced gets a new name.
+# Connect to the Service, not to members: a member that is replaced gets a new name.
 # kube-apiserver reads ca.crt only when it starts. Restart it when the certificate authority changes.
 apiVersion: kvorum.io/v1alpha1
 kind: StoreCluster

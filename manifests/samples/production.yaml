@@ -1,5 +1,5 @@
 # Three members in three zones, with TLS for clients. It survives the loss of any one zone.
-# Applications mount the Secret production-client-app and dial https://production-client:2379.
+# Applications mount the Secret production-client-app and connect to https://production-client:2379.
 # docs/run/sizing.md explains the numbers.
 apiVersion: kvorum.io/v1alpha1
 kind: StoreCluster
@@ -11,7 +11,7 @@ spec:
   tls: {}
   storage:
     size: 20Gi
-    # Name a class of SSDs with volumeBindingMode: WaitForFirstConsumer. It can't be changed later.
+    # Use an SSD StorageClass with volumeBindingMode: WaitForFirstConsumer. It can't be changed later.
     # storageClassName: fast
   resources:
     requests: {cpu: "1", memory: 2Gi}
@@ -20,7 +20,7 @@ spec:
     quotaBackendBytes: 8Gi
     autoCompaction: {mode: Periodic, retention: 1h}
   podTemplate:
-    # By default zones are a preference. Here they are a rule: nodes need the zone label.
+    # By default, spreading over zones is preferred. Here it is required, so nodes need the zone label.
     topologySpreadConstraints:
       - topologyKey: topology.kubernetes.io/zone
         maxSkew: 1

@@ -1,5 +1,5 @@
-# Members of upstream etcd under the same operator. The image starts no server by itself, so the
-# command names it.
+# Members of upstream etcd under the same operator. The image has no entrypoint that starts the
+# server, so the command is set.
 apiVersion: kvorum.io/v1alpha1
 kind: StoreCluster
 metadata:

@@ -1,32 +1,32 @@
-# -- The name of the StoreCluster. Empty: that of the release.
+# -- Name of the StoreCluster. Defaults to the release name.
 name: ""
-# -- More labels for the StoreCluster and its NetworkPolicy.
+# -- Additional labels for the StoreCluster and its NetworkPolicy.
 labels: {}
-# -- Annotations for both. With `helm.sh/resource-policy: keep` the cluster runs on after an uninstall.
+# -- Annotations for the StoreCluster and its NetworkPolicy. Set `helm.sh/resource-policy: keep` to keep the cluster running after an uninstall.
 annotations: {}
 
-# The spec of the StoreCluster. It takes every field that `kubectl explain kvc.spec` lists; Kubernetes checks them.
+# The spec of the StoreCluster. Any field from `kubectl explain kvc.spec` is allowed. The API server validates it.
 spec:
-  # -- How many voting members the cluster has.
+  # -- Number of voting members.
   replicas: 3
-  # -- The version of the store. Empty: the chart's appVersion, so that a new chart restarts the members one by one.
+  # -- Version of the store. Defaults to the chart's appVersion, in which case a chart upgrade causes a rolling restart.
   version: ""
   storage:
     # -- The size of each member's volume.
     size: 8Gi
-    # -- `Adopt`: an install goes on with the data that an uninstall left. `Ignore`: it forms an empty cluster beside them.
+    # -- What to do with volumes left by an earlier uninstall. `Adopt` starts from their data. `Ignore` creates an empty cluster.
     existingVolumes: Adopt
     retention:
       # -- `Retain`: an uninstall keeps the volumes. **With `Delete` it deletes the data.**
       onClusterDelete: Retain
 
 networkPolicy:
-  # -- Let only members, the operator, `clients` and `scrapers` reach the members, each on its own ports.
+  # -- Create a NetworkPolicy that admits only other members, the operator, `clients` and `scrapers`.
   enabled: false
-  # -- Who may reach the client port, as NetworkPolicy peers. The default is every Pod of the namespace. Empty: nobody.
+  # -- NetworkPolicy peers that may reach the client port. The default is every Pod in the namespace. An empty list allows none.
   clients:
     - podSelector: {}
-  # -- Who may read the members' metrics, as NetworkPolicy peers. Empty: nobody.
+  # -- NetworkPolicy peers that may scrape the members. An empty list allows none.
   scrapers:
     - namespaceSelector:
         matchLabels:

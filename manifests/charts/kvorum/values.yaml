@@ -1,100 +1,100 @@
 image:
-  # -- The registry of the operator's image and of the members' default image. It may end in a path.
+  # -- Registry of the operator image and the default member image. It may include a path.
   registry: ghcr.io
-  # -- The operator's image in that registry.
+  # -- Repository of the operator image.
   repository: kvorum/operator
-  # -- The tag of the operator's image. Empty: the chart's appVersion.
+  # -- Tag of the operator image. Defaults to the chart's appVersion.
   tag: ""
-  # -- The digest of the operator's image (`sha256:...`). It takes the place of the tag.
+  # -- Digest of the operator image (`sha256:...`). If set, it is used instead of the tag.
   digest: ""
-  # -- When the operator's image is pulled.
+  # -- Pull policy of the operator image.
   pullPolicy: IfNotPresent
-  # -- The members' image in that registry, for each StoreCluster without `spec.image.repository`.
+  # -- Repository of the member image, for StoreClusters that do not set `spec.image.repository`.
   storeRepository: kvorum/store
 # -- Secrets with registry credentials for the operator's image, as `[{name: ...}]`.
 imagePullSecrets: []
 
 crds:
-  # -- Install and upgrade the CRDs with this release. Only one release in a Kubernetes can do that.
+  # -- Install and upgrade the CRDs with this release. Enable it in only one release per Kubernetes cluster.
   enabled: true
-  # -- Keep the CRDs at an uninstall. **With false, an uninstall deletes every StoreCluster.**
+  # -- Keep the CRDs on uninstall. **If false, an uninstall deletes every StoreCluster.**
   keep: true
 
-# -- The namespaces that the operator looks after, with a Role in each. Empty: all, with a ClusterRole.
+# -- Namespaces to watch. The chart creates a Role in each. If empty, the operator watches all namespaces with a ClusterRole.
 watchNamespaces: []
-# -- How many clusters may have their members restarted for an edit at a time.
+# -- Maximum number of clusters in a rolling restart at the same time.
 renewals: 1
 
 limits:
-  # -- The images that members, sidecars and init containers may run: an image, a repository, or `PREFIX/*`. Empty: any.
+  # -- Images that members, sidecars and init containers may use. Each entry is an image, a repository, or `PREFIX/*`. An empty list allows any.
   allowedImages: []
-  # -- Let a StoreCluster set `image.command`, `podTemplate.spec` and `podTemplate.securityContext`.
+  # -- Allow StoreClusters to set `image.command`, `podTemplate.spec` and `podTemplate.securityContext`.
   allowPodOverrides: true
 
 rbac:
   # -- Create the roles and their bindings.
   create: true
-  # -- With `watchNamespaces`: add a ClusterRole that reads Nodes. The operator then knows zones, and sees a lost node sooner.
+  # -- With `watchNamespaces`: add a ClusterRole that reads Nodes. The operator needs it to see zones and to detect node failures quickly.
   clusterRoleForNodes: false
   # -- Without `watchNamespaces`: add Kvorum's resources to the built-in roles `view`, `edit` and `admin`.
   aggregateRoles: true
-  # -- Let the operator write cert-manager's Certificates, for `tls.*.source: CertManager`.
+  # -- Allow the operator to manage cert-manager's Certificates, for `tls.*.source: CertManager`.
   certManager: true
-  # -- Set this where the admission plugin OwnerReferencesPermissionEnforcement is on, as on OpenShift. It adds `delete` on what the operator may take over.
+  # -- Enable this if the OwnerReferencesPermissionEnforcement admission plugin is on, as on OpenShift. It grants `delete` on the objects that the operator may adopt.
   ownerReferencesEnforced: false
   secrets:
-    # -- Which Secrets the operator may read and update: `All`, `Named` (by the two lists below) or `None`. It never lists or watches them.
+    # -- Which Secrets the operator may read and update: `All`, `Named` (see the two lists below) or `None`. It never lists or watches them.
     access: All
-    # -- With `Named`: the StoreClusters whose certificates the operator keeps.
+    # -- With `Named`: the StoreClusters whose certificates the operator manages.
     clusters: []
-    # -- With `Named`: your own Secrets that a `secretRef` names. The operator only reads them.
+    # -- With `Named`: your own Secrets that a `secretRef` refers to. The operator only reads them.
     sources: []
 
 serviceAccount:
   # -- Create the operator's ServiceAccount.
   create: true
-  # -- Its name. Empty: that of the Deployment.
+  # -- Name of the ServiceAccount. Defaults to the name of the Deployment.
   name: ""
-  # -- Its annotations.
+  # -- Annotations of the ServiceAccount.
   annotations: {}
 
 networkPolicy:
-  # -- Let the operator reach only the Kubernetes API, DNS and members, and let only scrapers reach it.
+  # -- Create a NetworkPolicy that limits egress to the Kubernetes API, DNS and members, and ingress to `scrapers`.
   enabled: false
-  # -- The ports of the Kubernetes API: that of its Service and that of its endpoints.
+  # -- Ports of the Kubernetes API: the Service port and the endpoint port.
   apiServerPorts: [443, 6443]
-  # -- The addresses of the Kubernetes API, as NetworkPolicy peers. Empty: any.
+  # -- The addresses of the Kubernetes API, as NetworkPolicy peers. An empty list allows any.
   apiServer: []
-  # -- Who may read the operator's metrics, as NetworkPolicy peers. Empty: nobody.
+  # -- NetworkPolicy peers that may scrape the operator. An empty list allows none.
   scrapers:
     - namespaceSelector:
         matchLabels:
           kubernetes.io/metadata.name: monitoring
 
 podMonitor:
-  # -- Create two PodMonitors, for the operator and for all members. It needs the Prometheus Operator.
+  # -- Create two PodMonitors, for the operator and for all members. Requires the Prometheus Operator.
   enabled: false
-  # -- Their labels, by which your Prometheus selects them.
+  # -- Labels that your Prometheus uses to select the PodMonitors.
   labels: {}
-  # -- How often they are scraped.
+  # -- Scrape interval.
   interval: 30s
 prometheusRule:
-  # -- Create a PrometheusRule with the alerts. It needs the Prometheus Operator.
+  # -- Create a PrometheusRule with the alerts. Requires the Prometheus Operator.
   enabled: false
-  # -- Its labels, by which your Prometheus selects it.
+  # -- Labels that your Prometheus uses to select the PrometheusRule.
   labels: {}
 dashboards:
   # -- Create a ConfigMap with the Grafana dashboards.
   enabled: false
-  # -- Its namespace. Empty: that of the release.
+  # -- Namespace of the ConfigMap. Defaults to the release namespace.
   namespace: ""
-  # -- Its labels, by which Grafana's sidecar finds it.
+  # -- Labels that Grafana's sidecar uses to find the ConfigMap.
   labels:
     grafana_dashboard: "1"
-  # -- Its annotations, such as the one that names a folder.
+  # -- Annotations of the ConfigMap, for example to choose a Grafana folder.
   annotations: {}
 
-# -- How many Pods of the operator run. One acts, the others stand by.
+# -- Number of operator replicas. One is active, and the others are on standby.
 replicaCount: 1
 # -- Requests and limits of the operator.
 resources:
@@ -103,15 +103,15 @@ resources:
     memory: 192Mi
   limits:
     memory: 512Mi
-# -- More variables for the operator's container.
+# -- Additional environment variables for the operator's container.
 extraEnv: []
 # -- The priority class of the operator's Pod.
 priorityClassName: ""
-# -- More labels for the operator's Pod.
+# -- Additional labels for the operator's Pod.
 podLabels: {}
-# -- More annotations for the operator's Pod.
+# -- Additional annotations for the operator's Pod.
 podAnnotations: {}
-# -- The security context of the operator's Pod. It names no user: the image runs as any.
+# -- The security context of the operator's Pod. It sets no user ID, because the image can run as any user.
 podSecurityContext:
   runAsNonRoot: true
   seccompProfile:
@@ -122,16 +122,16 @@ securityContext:
   readOnlyRootFilesystem: true
   capabilities:
     drop: [ALL]
-# -- Labels that the operator's node must have.
+# -- Node selector of the operator's Pod.
 nodeSelector: {}
-# -- Taints that the operator's Pod tolerates.
+# -- Tolerations of the operator's Pod.
 tolerations: []
 # -- The affinity of the operator's Pod.
 affinity: {}
-# -- How the operator's Pods spread.
+# -- Topology spread constraints of the operator's Pods.
 topologySpreadConstraints: []
 
-# -- Takes the place of the chart's name in names.
+# -- Overrides the chart name in resource names.
 nameOverride: ""
-# -- Takes the place of `RELEASE-kvorum` at the start of every name.
+# -- Overrides the prefix `RELEASE-kvorum` of all resource names.
 fullnameOverride: ""

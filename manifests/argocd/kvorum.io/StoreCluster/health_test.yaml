@@ -4,7 +4,7 @@ tests:
   - inputPath: testdata/edited.yaml
     healthStatus: {status: Progressing, message: the operator has not seen this spec yet}
   - inputPath: testdata/forming.yaml
-    healthStatus: {status: Progressing, message: demo-1 starts and forms the cluster}
+    healthStatus: {status: Progressing, message: demo-1 is starting and will bootstrap the cluster}
   - inputPath: testdata/healthy.yaml
     healthStatus: {status: Healthy, message: 3 of 3 members serve}
   - inputPath: testdata/degraded.yaml

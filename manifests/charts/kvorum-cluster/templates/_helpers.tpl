@@ -1,7 +1,7 @@
 {{- define "kvorum-cluster.name" -}}
 {{- $name := default .Release.Name .Values.name }}
 {{- if not (regexMatch "^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$" $name) }}
-{{- fail (printf "%s can't be the name of a StoreCluster: set `name` to at most 40 small letters, digits and '-', a letter first" $name) }}
+{{- fail (printf "%s is not a valid StoreCluster name: set `name` to at most 40 lowercase letters, digits and '-', starting with a letter" $name) }}
 {{- end }}
 {{- $name }}
 {{- end }}

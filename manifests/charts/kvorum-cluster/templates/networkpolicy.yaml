@@ -9,7 +9,7 @@ spec:
       kvorum.io/cluster: {{ include "kvorum-cluster.name" . | quote }}
   policyTypes: [Ingress]
   ingress:
-    # The other members, and the operator. On the peer port it checks which certificate a member shows.
+    # The other members, and the operator. The operator uses the peer port to check the members' certificates.
     - ports: [{port: 2379, protocol: TCP}, {port: 2380, protocol: TCP}]
       from:
         - podSelector:

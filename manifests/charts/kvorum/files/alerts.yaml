@@ -1,12 +1,12 @@
 # Kvorum's alerts, as a rule file of Prometheus. docs/run/monitoring.md says how to load them.
 #
-# Every series of a cluster has the labels `namespace` and `name`; those of members have `pod` besides.
+# Every series of a cluster has the labels `namespace` and `name`. Member series also have `pod`.
 # `name!=""` leaves out other etcd servers, such as that of Kubernetes itself.
-# `kvorum_cluster_in_service` is 0 while a cluster forms, sleeps or is paused: it raises no critical alert then.
+# `kvorum_cluster_in_service` is 0 while a cluster is bootstrapping, hibernated or paused. That suppresses critical alerts.
 groups:
   - name: kvorum-clusters
     rules:
-      # The operator counts, so this also fires when no Pod is left to scrape.
+      # The operator reports these numbers, so this also fires when no Pod is left to scrape.
       - alert: KvorumNoQuorum
         expr: |
           max by (namespace, name) (kvorum_cluster_voters{state="ready"})
@@ -17,7 +17,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The cluster has no quorum.
-          description: '{{ $labels.namespace }}/{{ $labels.name }} answers no reads and no writes. Voters that are ready: {{ $value }}.'
+          description: '{{ $labels.namespace }}/{{ $labels.name }} cannot serve reads or writes. Ready voters: {{ $value }}.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumnoquorum
 
       - alert: KvorumWritesRefused
@@ -27,8 +27,8 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: The cluster refuses writes.
-          description: '{{ $labels.namespace }}/{{ $labels.name }} has the alarm {{ $labels.reason }} and refuses writes.'
+          summary: The cluster is rejecting writes.
+          description: '{{ $labels.namespace }}/{{ $labels.name }} has raised the alarm {{ $labels.reason }} and is rejecting writes.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumwritesrefused
 
       - alert: KvorumMemberMissing
@@ -41,7 +41,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A member is missing.
-          description: '{{ $labels.namespace }}/{{ $labels.name }} has lacked members for 20 minutes. Voters that are missing: {{ $value }}.'
+          description: '{{ $labels.namespace }}/{{ $labels.name }} has had too few ready members for 20 minutes. Missing voters: {{ $value }}.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorummembermissing
 
       - alert: KvorumClusterStalled
@@ -50,8 +50,8 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: The operator cannot go on without a person.
-          description: '{{ $labels.namespace }}/{{ $labels.name }} is stalled. The message of its condition Stalled says what to do.'
+          summary: The cluster needs manual intervention.
+          description: '{{ $labels.namespace }}/{{ $labels.name }} is stalled. The message of its Stalled condition says what to do.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumclusterstalled
 
       - alert: KvorumOperationStuck
@@ -61,8 +61,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: An operation does not end.
-          description: '{{ $labels.kind }} has been under way in {{ $labels.namespace }}/{{ $labels.name }} for {{ $value | humanizeDuration }}.'
+          summary: An operation is taking too long.
+          description: '{{ $labels.kind }} has been in progress in {{ $labels.namespace }}/{{ $labels.name }} for {{ $value | humanizeDuration }}.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumoperationstuck
 
       - alert: KvorumClusterPaused
@@ -83,7 +83,7 @@ groups:
         labels: {severity: info}
         annotations:
           summary: The cluster would not survive the loss of a zone.
-          description: 'One zone has so many voters of {{ $labels.namespace }}/{{ $labels.name }} that the others are no quorum.'
+          description: 'Too many voters of {{ $labels.namespace }}/{{ $labels.name }} run in one zone. The cluster loses quorum if that zone fails.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumonezoneholdsquorum
 
       - alert: KvorumCertificateExpiring
@@ -92,7 +92,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: A certificate of the members expires soon.
+          summary: A member certificate expires soon.
           description: 'The {{ $labels.plane }} certificate of {{ $labels.namespace }}/{{ $labels.name }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumcertificateexpiring
 
@@ -103,7 +103,7 @@ groups:
         for: 15m
         labels: {severity: critical}
         annotations:
-          summary: A certificate of the members expires soon.
+          summary: A member certificate expires soon.
           description: 'The {{ $labels.plane }} certificate of {{ $labels.namespace }}/{{ $labels.name }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumcertificateexpiring
 
@@ -115,8 +115,8 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: No operator is at work.
-          description: 'No Kvorum operator leads, or Prometheus does not scrape it. Clusters serve on, but nobody repairs them.'
+          summary: No operator is running.
+          description: 'No Kvorum operator is active, or Prometheus cannot scrape it. Clusters keep serving but are not repaired.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumoperatordown
 
       - alert: KvorumOperatorFailing
@@ -125,13 +125,13 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The operator fails at a cluster.
-          description: 'No reconciliation of {{ $labels.namespace }}/{{ $labels.name }} has succeeded for 10 minutes. Its status is old.'
+          summary: The operator keeps failing to reconcile a cluster.
+          description: 'No reconciliation of {{ $labels.namespace }}/{{ $labels.name }} has succeeded for 10 minutes. Its status is out of date.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumoperatorfailing
 
   - name: kvorum-members
     rules:
-      # The members say it themselves, so this also fires while the operator is down.
+      # The members report this, so this also fires while the operator is down.
       - alert: KvorumNoLeader
         expr: |
           max by (namespace, name) (etcd_server_has_leader{name!=""}) == 0
@@ -140,7 +140,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: No member has a leader.
-          description: 'No member of {{ $labels.namespace }}/{{ $labels.name }} knows a leader.'
+          description: 'No member of {{ $labels.namespace }}/{{ $labels.name }} has a leader.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumnoleader
 
       - alert: KvorumMemberCutOff
@@ -151,11 +151,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: A member does not reach the leader.
-          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} knows no leader, while other members do.'
+          summary: A member cannot reach the leader.
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} has no leader, but other members have one.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorummembercutoff
 
-      # An operation moves the leader on purpose. One between two scrapes shows in the counter only.
+      # Operations move the leader on purpose. One that starts and ends between two scrapes shows only in the counter.
       - alert: KvorumFrequentLeaderChanges
         expr: |
           max by (namespace, name) (increase(etcd_server_leader_changes_seen_total{name!=""}[15m])) >= 4
@@ -164,11 +164,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The leader changes often.
+          summary: The leader is changing frequently.
           description: '{{ $labels.namespace }}/{{ $labels.name }} has changed its leader {{ $value | printf "%.0f" }} times in 15 minutes.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumfrequentleaderchanges
 
-      # Only unary calls count, for a watch always ends with an error; and only above one call a second.
+      # Only unary calls count, because a watch always ends with an error. The alert needs more than one call per second.
       - alert: KvorumRequestsFailing
         expr: |
           sum by (namespace, name) (rate(grpc_server_handled_total{
@@ -182,7 +182,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Requests of clients fail.
+          summary: Client requests are failing.
           description: '{{ $value | humanizePercentage }} of the requests to {{ $labels.namespace }}/{{ $labels.name }} fail.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumrequestsfailing
 
@@ -199,7 +199,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: Requests of clients fail.
+          summary: Client requests are failing.
           description: '{{ $value | humanizePercentage }} of the requests to {{ $labels.namespace }}/{{ $labels.name }} fail.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumrequestsfailing
 
@@ -211,11 +211,11 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: The cluster turns requests away.
-          description: '{{ $labels.namespace }}/{{ $labels.name }} refuses {{ $value | printf "%.1f" }} requests a second as too many or too large.'
+          summary: The cluster is rejecting requests.
+          description: '{{ $labels.namespace }}/{{ $labels.name }} refuses {{ $value | printf "%.1f" }} requests per second because it is overloaded or they are too large.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumoverloaded
 
-      # One election fails some, too. They have left the window before the alert fires.
+      # A single election also fails some proposals, but they leave the window before the alert fires.
       - alert: KvorumProposalsFailing
         expr: |
           sum by (namespace, name, pod) (increase(etcd_server_proposals_failed_total{name!=""}[10m])) > 5
@@ -223,8 +223,8 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: Writes fail again and again.
-          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} could not get {{ $value | printf "%.0f" }} writes agreed in 10 minutes.'
+          summary: Writes keep failing.
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} failed to commit {{ $value | printf "%.0f" }} writes in 10 minutes.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumproposalsfailing
 
       - alert: KvorumReadsSlow
@@ -259,7 +259,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: The disk of a member is slow.
+          summary: A member has a slow disk.
           description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} needs {{ $value | humanizeDuration }} to sync its log (99th percentile).'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumfsyncslow
 
@@ -272,7 +272,7 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: The disk of a member is slow.
+          summary: A member has a slow disk.
           description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} needs {{ $value | humanizeDuration }} to sync its log (99th percentile).'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumfsyncslow
 
@@ -296,8 +296,8 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Members reach each other slowly.
-          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} waits {{ $value | humanizeDuration }} for answers of other members (99th percentile).'
+          summary: Latency between members is high.
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} waits {{ $value | humanizeDuration }} for responses from other members (99th percentile).'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumpeersslow
 
   - name: kvorum-space
@@ -312,7 +312,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The store is near its quota.
-          description: '{{ $labels.namespace }}/{{ $labels.name }} uses {{ $value | humanizePercentage }} of its quota. At 100% it refuses writes.'
+          description: '{{ $labels.namespace }}/{{ $labels.name }} uses {{ $value | humanizePercentage }} of its quota. At 100% it rejects writes.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumquotanearlyfull
 
       - alert: KvorumQuotaNearlyFull
@@ -325,7 +325,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The store is near its quota.
-          description: '{{ $labels.namespace }}/{{ $labels.name }} uses {{ $value | humanizePercentage }} of its quota. At 100% it refuses writes.'
+          description: '{{ $labels.namespace }}/{{ $labels.name }} uses {{ $value | humanizePercentage }} of its quota. At 100% it rejects writes.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumquotanearlyfull
 
       - alert: KvorumStoreGrowingFast
@@ -335,11 +335,11 @@ groups:
         for: 30m
         labels: {severity: info}
         annotations:
-          summary: The store grows fast.
-          description: '{{ $labels.namespace }}/{{ $labels.name }} reaches its quota within four hours if it goes on growing like this.'
+          summary: The store is growing fast.
+          description: '{{ $labels.namespace }}/{{ $labels.name }} will reach its quota within four hours at the current rate.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumstoregrowingfast
 
-      # The kubelet's figure stands in for a member that reports none: upstream etcd, or one that has stopped.
+      # The kubelet's metric is used for a member that reports none: upstream etcd, or one that has stopped.
       # A member's claim has the name of its Pod.
       - alert: KvorumVolumeNearlyFull
         expr: |
@@ -357,7 +357,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The volume of a member is nearly full.
-          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value | humanizePercentage }} of its volume free. With a full volume it stops.'
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value | humanizePercentage }} of its volume free. It stops when the volume is full.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumvolumenearlyfull
 
       - alert: KvorumVolumeNearlyFull
@@ -377,7 +377,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The volume of a member is nearly full.
-          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value | humanizePercentage }} of its volume free. With a full volume it stops.'
+          description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value | humanizePercentage }} of its volume free. It stops when the volume is full.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumvolumenearlyfull
 
       # A new member fills its volume fast at first, so more than half must be used.

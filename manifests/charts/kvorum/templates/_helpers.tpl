@@ -9,7 +9,7 @@
 {{ include "kvorum.fullname" . }}-operator
 {{- end }}
 
-{{/* Name and instance would not do: the members of a StoreCluster named as the release have the same. */}}
+{{/* Name and instance alone would also match the members of a StoreCluster that is named like the release. */}}
 {{- define "kvorum.selectorLabels" -}}
 app.kubernetes.io/name: kvorum
 app.kubernetes.io/component: operator

@@ -1,25 +1,25 @@
-{{/* The operator's rights in a namespace that it looks after. RightsTest compares them with its requests. */}}
+{{/* The operator's permissions in a watched namespace. RightsTest compares them with its requests. */}}
 {{- define "kvorum.rules" -}}
-# Clusters: the operator writes their status, and the finalizer that decides about their volumes.
+# StoreClusters: the operator writes their status and manages the finalizer for their volumes.
 - apiGroups: [kvorum.io]
   resources: [storeclusters]
   verbs: [get, list, watch, patch]
-# Its records of members.
+# StoreMembers: the operator's records of the members.
 - apiGroups: [kvorum.io]
   resources: [storemembers]
   verbs: [get, list, watch, create, patch, delete]
-# Operations: it carries them out, and deletes them when their time is over.
+# StoreOperations: the operator runs them and deletes them when their TTL expires.
 - apiGroups: [kvorum.io]
   resources: [storeoperations]
   verbs: [get, list, watch, delete]
 - apiGroups: [kvorum.io]
   resources: [storeclusters/status, storemembers/status, storeoperations/status]
   verbs: [update]
-# Members and their volumes. A patch labels a Pod with its role, or grows a volume.
+# Members and their volumes. Patch is needed to set a Pod's role label and to expand a volume.
 - apiGroups: [""]
   resources: [pods, persistentvolumeclaims]
   verbs: [get, list, watch, create, patch, delete]
-# Two Services, a ConfigMap and a disruption budget for each cluster. Kubernetes deletes them with it.
+# Two Services, a ConfigMap and a disruption budget for each cluster. They are garbage-collected with the StoreCluster.
 {{- $delete := ternary ", delete" "" .Values.rbac.ownerReferencesEnforced }}
 - apiGroups: [""]
   resources: [services, configmaps]
@@ -27,13 +27,13 @@
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, list, watch, create, patch{{ $delete }}]
-# It writes Events about clusters, and reads those of a Pod that does not start.
+# The operator writes Events for clusters, and reads the Events of Pods that fail to start.
 - apiGroups: [""]
   resources: [events]
   verbs: [list, create]
 {{- $secrets := .Values.rbac.secrets }}
 {{- if eq $secrets.access "All" }}
-# Certificates, each Secret by its name.
+# TLS Secrets, by name.
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get, create, update{{ $delete }}]
@@ -71,7 +71,7 @@
 {{- end }}
 
 {{- define "kvorum.nodeRules" -}}
-# Whether the node of a silent member is ready, and its zone.
+# To read the readiness and the zone of each member's node.
 - apiGroups: [""]
   resources: [nodes]
   verbs: [list, watch]

@@ -33,7 +33,7 @@ spec:
         - {port: 53, protocol: TCP}
         - {port: 5353, protocol: UDP}
         - {port: 5353, protocol: TCP}
-    # Members. On the peer port the operator checks which certificate they show.
+    # Members. The operator uses the peer port to check their certificates.
     - ports: [{port: 2379, protocol: TCP}, {port: 2380, protocol: TCP}]
       to:
         - podSelector:

@@ -17,7 +17,7 @@ spec:
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- /* The operator asks at its start whether it may read Nodes, so a change must restart it. */}}
+      {{- /* The operator checks its permission to read Nodes only at startup, so a change must restart it. */}}
       {{- $nodes := ternary (dict "kvorum.io/cluster-role-for-nodes" "true") dict .Values.rbac.clusterRoleForNodes }}
       {{- with merge $nodes .Values.podAnnotations }}
       annotations:

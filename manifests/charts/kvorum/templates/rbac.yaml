@@ -27,7 +27,7 @@ metadata:
   {{- include "kvorum.nodeRules" . | nindent 2 }}
 {{- end }}
 {{ include "kvorum.boundRole" (dict "root" . "name" (print $name "-leader") "namespace" .Release.Namespace) }}
-  # The Lease of the operator that acts. It is renewed by a patch, and given up by an update.
+  # The leader election Lease. It is renewed with patch and released with update.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
@@ -57,7 +57,7 @@ metadata:
     {{- include "kvorum.labels" . | nindent 4 }}
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
-  # Who has `edit` may create Pods and read Secrets already, so this gives nothing more.
+  # The `edit` role can already create Pods and read Secrets, so this is no privilege escalation.
   - apiGroups: [kvorum.io]
     resources: [storeclusters, storeoperations]
     verbs: [get, list, watch, create, update, patch, delete]

@@ -6,4 +6,4 @@ status:
   observedGeneration: 1
   verdict: Working
   conditions:
-    - {type: Ready, status: "False", reason: Forming, message: demo-1 starts and forms the cluster}
+    - {type: Ready, status: "False", reason: Forming, message: demo-1 is starting and will bootstrap the cluster}

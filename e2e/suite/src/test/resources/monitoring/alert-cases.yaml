@@ -27,7 +27,7 @@ tests:
           - exp_labels: {severity: critical, namespace: a, name: gone}
             exp_annotations:
               summary: The cluster has no quorum.
-              description: 'a/gone answers no reads and no writes. Voters that are ready: 0.'
+              description: 'a/gone cannot serve reads or writes. Ready voters: 0.'
               runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumnoquorum
 
   - name: no quorum, and what only looks like it
@@ -93,12 +93,12 @@ tests:
           - exp_labels: {severity: warning, namespace: a, name: short}
             exp_annotations:
               summary: A member is missing.
-              description: 'a/short has lacked members for 20 minutes. Voters that are missing: 1.'
+              description: 'a/short has had too few ready members for 20 minutes. Missing voters: 1.'
               runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorummembermissing
           - exp_labels: {severity: warning, namespace: a, name: shrinking}
             exp_annotations:
               summary: A member is missing.
-              description: 'a/shrinking has lacked members for 20 minutes. Voters that are missing: 1.'
+              description: 'a/shrinking has had too few ready members for 20 minutes. Missing voters: 1.'
               runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorummembermissing
 
   - name: another operator takes over, and the alert stays
@@ -190,17 +190,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: a, name: in-13-days, plane: client}
             exp_annotations:
-              summary: A certificate of the members expires soon.
+              summary: A member certificate expires soon.
               description: 'The client certificate of a/in-13-days expires in 13d 0h 0m 0s.'
               runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumcertificateexpiring
           - exp_labels: {severity: warning, namespace: a, name: expired, plane: peer}
             exp_annotations:
-              summary: A certificate of the members expires soon.
+              summary: A member certificate expires soon.
               description: 'The peer certificate of a/expired has expired.'
               runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumcertificateexpiring
           - exp_labels: {severity: critical, namespace: a, name: expired, plane: peer}
             exp_annotations:
-              summary: A certificate of the members expires soon.
+              summary: A member certificate expires soon.
               description: 'The peer certificate of a/expired has expired.'
               runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumcertificateexpiring
 
@@ -406,7 +406,7 @@ tests:
           - exp_labels: {severity: warning, namespace: a, name: tight, pod: tight-1}
             exp_annotations:
               summary: The volume of a member is nearly full.
-              description: 'Member a/tight-1 has 15% of its volume free. With a full volume it stops.'
+              description: 'Member a/tight-1 has 15% of its volume free. It stops when the volume is full.'
               runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumvolumenearlyfull
 
   - name: a volume is full, by the word of the member or of the kubelet

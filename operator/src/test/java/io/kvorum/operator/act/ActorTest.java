@@ -137,7 +137,7 @@ final class ActorTest {
                 .build())
         .always();
     assertThat(perform(new Step.DeletePod("demo-1", "u", false, "its template has changed")))
-        .isEqualTo(new Outcome.NotMade("the volume claim of demo-1 is being deleted by now"));
+        .isEqualTo(new Outcome.NotMade("PersistentVolumeClaim demo-1 is being deleted"));
     assertThat(server.getRequestCount()).isEqualTo(1);
   }
 
@@ -166,14 +166,14 @@ final class ActorTest {
   void copyOfAClusterThatWasFormedMeanwhile_isNotTaken() {
     clusterHas("{bootstrapped: true}");
     assertThat(perform(new Step.DeleteVolume("demo-1", "u", "it is not needed")))
-        .isEqualTo(new Outcome.NotMade("the cluster's status is another by now"));
+        .isEqualTo(new Outcome.NotMade("the StoreCluster's status changed in the meantime"));
     assertThat(server.getRequestCount()).isEqualTo(1);
   }
 
   @Test
   void memberWhoseRecordIsGone_isNotAnnounced() {
     assertThat(perform(new Step.AddLearner("demo-2", "http://demo-2:2380", "2 are wanted")))
-        .isEqualTo(new Outcome.NotMade("the record of demo-2 is gone"));
+        .isEqualTo(new Outcome.NotMade("StoreMember demo-2 no longer exists"));
   }
 
   @Test
@@ -195,7 +195,7 @@ final class ActorTest {
         .always();
     MemberRecord seen = MemberRecord.announced("http://demo-2:2380");
     assertThat(perform(new Step.SaveRecord("demo-2", seen, seen, "it has a volume")))
-        .isEqualTo(new Outcome.NotMade("the record of demo-2 is another by now"));
+        .isEqualTo(new Outcome.NotMade("StoreMember demo-2 changed in the meantime"));
     assertThat(server.getRequestCount()).isEqualTo(1);
   }
 
@@ -209,7 +209,7 @@ final class ActorTest {
         .andReturn(200, new PodBuilder().withNewMetadata().withUid("next").endMetadata().build())
         .always();
     assertThat(perform(new Step.DeletePod("demo-1", "u", true, "it left the cluster")))
-        .isEqualTo(new Outcome.NotMade("demo-1 is not the one that was seen any more"));
+        .isEqualTo(new Outcome.NotMade("demo-1 was deleted or recreated in the meantime"));
   }
 
   @Test
@@ -245,7 +245,7 @@ final class ActorTest {
         .andReturn(200, new PodBuilder().withNewMetadata().withName("demo-1").endMetadata().build())
         .once();
     assertThat(perform(CREATE_POD))
-        .isEqualTo(new Outcome.Refused("Pod demo-1 exists and is not this cluster's"));
+        .isEqualTo(new Outcome.Refused("Pod demo-1 already exists and does not belong to this cluster"));
   }
 
   @Test
@@ -277,7 +277,7 @@ final class ActorTest {
                 .build())
         .always();
     assertThat(perform(new Step.ApplySupport(Step.Support.CLIENT_SERVICE, 0, "")))
-        .isEqualTo(new Outcome.Refused("Service demo-client exists and is not this cluster's"));
+        .isEqualTo(new Outcome.Refused("Service demo-client already exists and does not belong to this cluster"));
     assertThat(server.getRequestCount()).isEqualTo(1);
   }
 

@@ -102,7 +102,7 @@ final class MainTest {
   @Test
   void status_usesNamespaceAndCredentialsOfTheKubeconfig() throws InterruptedException {
     assertThat(run("status").out())
-        .startsWith("team/demo is Healthy: 1 of 1 voters serve, and none may fail. Next: nothing");
+        .startsWith("team/demo is Healthy: 1 of 1 voters are healthy, and none may fail. Next: nothing");
     assertThat(server.getLastRequest().getHeader("Authorization")).isEqualTo("Bearer from-exec");
   }
 
@@ -118,10 +118,10 @@ final class MainTest {
       delimiter = '|',
       textBlock =
           """
-          status other             | 1 | there is no StoreCluster other in namespace team, only demo
+          status other             | 1 | there is no StoreCluster other in namespace team; found: demo
           status -n closed         | 1 | no entry
-          status -n expired        | 1 | does not accept your credentials
-          status -n bare           | 1 | lacks one of Kvorum's CRDs
+          status -n expired        | 1 | rejected your credentials
+          status -n bare           | 1 | is missing one of Kvorum's CRDs
           status --context typo    | 1 | the kubeconfig has no context typo
           status --context away    | 1 | cannot reach the Kubernetes API at http://127.0.0.1:1
           status -o wide           | 2 | see kubectl kvorum status --help
@@ -130,7 +130,7 @@ final class MainTest {
           plan -f nowhere.yaml     | 1 | there is no file nowhere.yaml
           replace demo             | 1 | demo is not the name of a member
           replace demo-7           | 1 | has no member demo-7, only demo-1
-          move-leader --timeout 5x | 2 | is no duration
+          move-leader --timeout 5x | 2 | is not a duration
           """)
   void error_isOneLine(String line, int code, String words) {
     Result result = run(line);
@@ -197,7 +197,7 @@ final class MainTest {
             demo-1 {"ts":"2026-01-01T00:00:02Z"}
             demo-1 more
             demo-2 {"ts":"2026-01-01T00:00:03Z"}
-            no log of demo-3: its node is gone
+            cannot read the log of demo-3: its node is gone
             """);
   }
 
@@ -214,7 +214,7 @@ final class MainTest {
       assertThat(read(zip, "logs/demo-1/store.log")).isEqualTo("it logs in with REDACTED\n");
       assertThat(read(zip, "missing.txt")).contains("you may not list operations");
     }
-    assertThat(run("report -f " + file).err()).contains("exists already");
+    assertThat(run("report -f " + file).err()).contains("already exists");
   }
 
   private static String read(ZipFile zip, String name) throws IOException {

@@ -87,7 +87,7 @@ final class PlanScript {
     boolean moves = line.containsKey("move");
     String member = line.getOrDefault(moves ? "move" : "replace", "");
     String age = line.getOrDefault("running", line.get("waiting"));
-    String doing = moves ? "the lead is handed to " : "a new member takes the place of ";
+    String doing = moves ? "transferring leadership to " : "a new member is replacing ";
     return new Request(
         "op" + (requests.size() + 1),
         "u",
@@ -256,7 +256,7 @@ final class PlanScript {
           memberId,
           volume,
           null,
-          "it is not in the store's list any more");
+          "it is no longer in the member list");
     }
     MemberRecord.Phase phase =
         memberId == null

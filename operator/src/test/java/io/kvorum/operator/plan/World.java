@@ -587,7 +587,7 @@ final class World {
 
   private void write(Step step, long latchesVersion) {
     if (step.mustBeFresh() && latchesVersion != kubernetes.latchesVersion) {
-      throw new FakeStore.Refused("the cluster's status is another by now");
+      throw new FakeStore.Refused("the StoreCluster's status changed in the meantime");
     }
     switch (step) {
       case Step.ApplySupport support -> apply(support);

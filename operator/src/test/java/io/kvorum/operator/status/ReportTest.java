@@ -41,13 +41,13 @@ final class ReportTest {
 
   @Test
   void degraded_staysFalse_whileLearnerTakesItsTime() {
-    assertThat(degraded(0, Trouble.NONE)).isEqualTo("False AllWell no member is in trouble");
+    assertThat(degraded(0, Trouble.NONE)).isEqualTo("False AllWell no member has a problem");
   }
 
   @Test
   void degraded_names_learnerWhoseContainerEndsAgainAndAgain() {
     assertThat(degraded(2, Trouble.NONE))
-        .isEqualTo("True Restarting Pod demo-2: it does not start; kubectl logs demo-2 tells more");
+        .isEqualTo("True Restarting Pod demo-2: it has not started; see kubectl logs demo-2");
   }
 
   @Test
@@ -59,7 +59,7 @@ final class ReportTest {
   void zoneThatHoldsAQuorum_isNamed() {
     assertThat(condition("SurvivesZoneLoss", 0, Trouble.NONE))
         .isEqualTo(
-            "False OneZoneDecides zone north has 1 of 1 voters; without it there is no quorum");
+            "False OneZoneDecides zone north has 1 of 1 voters; the cluster loses quorum if that zone fails");
   }
 
   @Test

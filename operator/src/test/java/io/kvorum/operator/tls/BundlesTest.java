@@ -215,10 +215,10 @@ final class BundlesTest {
 
     Map.of(
             "Secret own has no ca.crt", good.with("ca.crt", ""),
-            "cannot be trusted", good.with("ca.crt", other.pem("ca.crt")),
-            "is not the key", good.with("tls.key", other.pem("tls.key")),
+            "cannot be verified", good.with("ca.crt", other.pem("ca.crt")),
+            "does not match", good.with("tls.key", other.pem("tls.key")),
             "holds no private key", good.with("tls.key", "key"),
-            "is not for demo-1.demo-peer.default.svc", other)
+            "is not valid for demo-1.demo-peer.default.svc", other)
         .forEach((words, content) -> {
           secret("own", content);
           Encryption found = keep(OWN, 0);
@@ -255,13 +255,13 @@ final class BundlesTest {
     Certificates theirs = issued(HOSTS);
     secret(BUNDLE, theirs);
 
-    assertThat(keep("null", 0).refusal()).endsWith(BUNDLE + " exists and is not this cluster's");
+    assertThat(keep("null", 0).refusal()).endsWith(BUNDLE + " already exists and does not belong to this cluster");
     assertThat(read(BUNDLE).pems()).isEqualTo(theirs.pems());
   }
 
   @Test
   void membersThatEncrypt_keepTheirPods_whenTheSpecSaysNone() {
-    assertThat(keep("{peer: {source: None}}", 0).refusal()).contains("no way back");
+    assertThat(keep("{peer: {source: None}}", 0).refusal()).contains("cannot be changed back");
   }
 
   @Test

@@ -61,11 +61,11 @@ final class InstallationTest {
     try (var kubernetes = new LocalKubernetes(folder.resolve("state"), false)) {
       kubernetes.kubectl("delete", "-k", MANIFESTS, "--ignore-not-found");
       kubernetes.kubectl("create", "namespace", "kvorum-system");
-      assertCannotStart(kubeconfig, "Kubernetes lacks the CRDs storeclusters.kvorum.io, ");
+      assertCannotStart(kubeconfig, "these CRDs are not installed: storeclusters.kvorum.io, ");
 
-      assertThat(Chart.OPERATOR.install(kubeconfig, LEAST)).contains("may not read Nodes");
+      assertThat(Chart.OPERATOR.install(kubeconfig, LEAST)).contains("no permission to read Nodes");
       Chart.CLUSTER.install(kubeconfig, "spec: {replicas: 1}");
-      kubernetes.awaitCondition("demo", "Stalled", "grant that to the operator");
+      kubernetes.awaitCondition("demo", "Stalled", "grant the operator this permission");
       Chart.CLUSTER.install(kubeconfig, PLAINTEXT);
       try (StoreClient client = whenReady(kubernetes)) {
         client.put("kept", "yes");
@@ -73,9 +73,9 @@ final class InstallationTest {
       assertThat(
               LocalKubernetes.condition(kubernetes.storeCluster("demo"), "SurvivesZoneLoss")
                   .toString())
-          .contains("the operator may not read Nodes");
+          .contains("the operator has no permission to read Nodes");
       assertCannotStart(
-          ofOperator(kubernetes, kubeconfig), "its account may not list storeclusters, ");
+          ofOperator(kubernetes, kubeconfig), "service account cannot list storeclusters, ");
 
       forbidItsImage(kubernetes, kubeconfig);
 
@@ -142,7 +142,7 @@ final class InstallationTest {
         """;
     assertCannotStart(
         Files.writeString(folder.resolve("kubeconfig"), nowhere),
-        "the Kubernetes API at http://127.0.0.1:1/ can't be reached");
+        "the Kubernetes API at http://127.0.0.1:1/ is unreachable");
   }
 
   private static void assertCannotStart(Path kubeconfig, String words) {

@@ -280,7 +280,7 @@ final class MistakesTest {
          "podTemplate": {"metadata": {"labels": {"team": "a"}}}}
         """
             .formatted(day));
-    awaitCondition("weekly", "Reconciling", "wait for spec.maintenanceWindows");
+    awaitCondition("weekly", "Reconciling", "waiting for a maintenance window");
     kubernetes.kubectl("delete", "pod", "weekly-1");
 
     awaitReady("weekly");
@@ -304,7 +304,7 @@ final class MistakesTest {
           .hasMessageContaining("database space exceeded");
     }
 
-    awaitCondition("full", "Stalled", "the store is full");
+    awaitCondition("full", "Stalled", "the store has exceeded its quota");
   }
 
   @Test
@@ -313,7 +313,7 @@ final class MistakesTest {
     String containers = "{\"podTemplate\":{\"spec\":{\"containers\":[{\"name\":\"%s\",%s}]}}}";
 
     kubernetes.patch("sidecar", containers.formatted("store", "\"command\":[\"sh\"]"));
-    awaitCondition("sidecar", "Stalled", "belongs to the operator: command of container store");
+    awaitCondition("sidecar", "Stalled", "the operator manages: command of container store");
     kubernetes.patch("sidecar", containers.formatted("store", "\"evn\":[{}]"));
     awaitCondition("sidecar", "Stalled", "evn");
     kubernetes.patch("sidecar", containers.formatted("agent", "\"image\":\"bysubox\""));
@@ -345,7 +345,7 @@ final class MistakesTest {
             spec: {selector: {app: shop}, ports: [{port: 80}]}
         """);
     apply("shop", 1, "");
-    awaitCondition("shop", "Stalled", "Service shop-client exists and is not this cluster's");
+    awaitCondition("shop", "Stalled", "Service shop-client already exists and does not belong to this cluster");
     kubernetes.awaitSettled("shop", 1, BOUND);
     assertThat(kubernetes.members("shop")).as("shop-1 was taken").containsExactly("shop-2");
     assertThat(kubernetes.kubectl("get", "svc", "shop-client", "-o", "jsonpath={.spec.selector}"))
@@ -382,7 +382,7 @@ final class MistakesTest {
     String before = kubernetes.kubectl(look);
 
     apply(cluster, 3, "");
-    awaitCondition(cluster, "Stalled", " " + name + " exists and is not this cluster's");
+    awaitCondition(cluster, "Stalled", " " + name + " already exists and does not belong to this cluster");
     kubernetes.kubectl("delete", "kvc", cluster, "--cascade=foreground");
 
     assertThat(kubernetes.kubectl(look)).isEqualTo(before);
@@ -440,7 +440,7 @@ final class MistakesTest {
         "picky",
         "{\"failurePolicy\":{\"replaceAfter\":\"1s\"},"
             + "\"podTemplate\":{\"nodeSelector\":{\"disk\":\"none\"}}}");
-    awaitCondition("picky", "Progressing", "is to take its place and has not started");
+    awaitCondition("picky", "Progressing", "must start before the failed member is removed");
     awaitCondition("picky", "Stalled", "node");
     assertThat(claims("picky"))
         .contains(
