@@ -1,5 +1,6 @@
 package io.kvorum.operator;
 
+import io.kvorum.operator.status.StepResult;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -167,7 +168,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
             step,
             actor.perform(settingsFor(step, settings, sight, before), sight, step),
             clock.instant());
-    Report.Taken taken = taken(decision, outcome);
+    StepResult taken = taken(decision, outcome);
     StoreClusterStatus status =
         Report.of(settings, sight, taken, cluster.getMetadata().getGeneration(), before);
     metrics.reconciled(id, ClusterFigures.of(settings.desired(), sight, status), step, outcome);
@@ -249,19 +250,19 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
     lastSettings.remove(id);
   }
 
-  private static Report.Taken taken(Decision decision, Outcome outcome) {
+  private static StepResult taken(Decision decision, Outcome outcome) {
     return switch (outcome) {
       case Outcome.Refused(String why) -> {
         var objections = new ArrayList<>(decision.objections());
         objections.add(new Decision.Objection(decision.step(), why));
-        yield new Report.Taken(decision.step(), objections, "");
+        yield new StepResult(decision.step(), objections, "");
       }
       case Outcome.Conflict(String why) ->
-          new Report.Taken(decision.step(), decision.objections(), why);
+          new StepResult(decision.step(), decision.objections(), why);
       case Outcome.NotMade(String why) ->
-          new Report.Taken(decision.step(), decision.objections(), why);
+          new StepResult(decision.step(), decision.objections(), why);
       case Outcome.Made _, Outcome.Nothing _ ->
-          new Report.Taken(decision.step(), decision.objections(), "");
+          new StepResult(decision.step(), decision.objections(), "");
     };
   }
 
@@ -330,7 +331,7 @@ final class ClusterReconciler implements Reconciler<StoreCluster> {
   }
 
   private static String subject(Step step) {
-    String member = Events.member(step);
+    String member = step.member();
     return member.isEmpty() ? "" : member + " ";
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.operator;
 
+import io.kvorum.operator.client.OperatorVersion;
 import io.kvorum.operator.pods.PodPolicy;
 import java.util.List;
 import java.util.Map;
@@ -105,10 +106,9 @@ final class Options {
     this.environment = environment;
     this.command = new CommandLine(this).setOverwrittenOptionsAllowed(true);
     command.setDefaultValueProvider(this::variable);
-    String version = Options.class.getPackage().getImplementationVersion();
     command
         .getCommandSpec()
-        .version("kvorum operator " + Objects.requireNonNullElse(version, "unpackaged"));
+        .version("kvorum operator " + OperatorVersion.get());
   }
 
   private @Nullable String variable(ArgSpec flag) {

@@ -36,9 +36,9 @@ public final class Events {
   }
 
   public void tell(StoreCluster cluster, Step step, Outcome outcome) {
-    String reason = reason(step);
+    String reason = step.eventReason();
     if (!reason.isEmpty() && outcome instanceof Outcome.Made) {
-      String subject = member(step).isEmpty() ? "" : member(step) + ": ";
+      String subject = step.member().isEmpty() ? "" : step.member() + ": ";
       write(event(cluster, "Normal", reason, subject + step.reason()));
     }
   }
@@ -95,57 +95,5 @@ public final class Events {
         .withComponent(Actor.FIELD_MANAGER)
         .endSource()
         .build();
-  }
-
-  /// The reason of the event a step is worth; empty for those that only keep records.
-  public static String reason(Step step) {
-    return switch (step) {
-      case Step.Inherit _ -> "Inherit";
-      case Step.CreatePod _ -> "CreatePod";
-      case Step.DeletePod _ -> "DeletePod";
-      case Step.DeleteVolume _ -> "DeleteVolume";
-      case Step.GrowVolume _ -> "GrowVolume";
-      case Step.AddLearner _ -> "AddLearner";
-      case Step.Promote _ -> "Promote";
-      case Step.MoveLeader _ -> "MoveLeader";
-      case Step.RemoveMember _ -> "RemoveMember";
-      case Step.UpdatePeerUrl _ -> "UpdatePeerUrl";
-      case Step.ApplySupport _ -> "";
-      case Step.SaveLatches _ -> "";
-      case Step.SaveRequest _ -> "";
-      case Step.CreateRecord _ -> "";
-      case Step.SaveRecord _ -> "";
-      case Step.DeleteRecord _ -> "";
-      case Step.CreateVolume _ -> "";
-      case Step.LabelPod _ -> "";
-      case Step.Wait _ -> "";
-      case Step.Done _ -> "";
-    };
-  }
-
-  /// The member a step is about; empty if it is about the cluster.
-  public static String member(Step step) {
-    return switch (step) {
-      case Step.CreatePod s -> s.member();
-      case Step.DeletePod s -> s.member();
-      case Step.DeleteVolume s -> s.member();
-      case Step.GrowVolume s -> s.member();
-      case Step.AddLearner s -> s.member();
-      case Step.Promote s -> s.member();
-      case Step.MoveLeader _ -> "";
-      case Step.RemoveMember s -> s.member();
-      case Step.UpdatePeerUrl s -> s.member();
-      case Step.CreateRecord s -> s.member();
-      case Step.SaveRecord s -> s.member();
-      case Step.DeleteRecord s -> s.member();
-      case Step.CreateVolume s -> s.member();
-      case Step.LabelPod s -> s.member();
-      case Step.Inherit _ -> "";
-      case Step.ApplySupport _ -> "";
-      case Step.SaveLatches _ -> "";
-      case Step.SaveRequest _ -> "";
-      case Step.Wait _ -> "";
-      case Step.Done _ -> "";
-    };
   }
 }

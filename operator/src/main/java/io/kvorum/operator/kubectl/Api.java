@@ -1,5 +1,6 @@
 package io.kvorum.operator.kubectl;
 
+import io.kvorum.operator.client.OperatorVersion;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.NamedContext;
 import io.fabric8.kubernetes.client.Config;
@@ -53,7 +54,7 @@ final class Api implements AutoCloseable {
       Config config = config();
       // Somebody waits for the answer, and can ask again.
       config.setRequestRetryBackoffLimit(0);
-      config.setUserAgent("kubectl-kvorum/" + Main.version());
+      config.setUserAgent("kubectl-kvorum/" + OperatorVersion.get());
       client = Clients.of(config);
     }
     return client;

@@ -1,5 +1,6 @@
 package io.kvorum.operator.kubectl;
 
+import io.kvorum.operator.client.OperatorVersion;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -85,7 +86,7 @@ public final class Main {
               command.getErr().println("error: " + api.explain(failure).replaceAll("\\s+", " "));
               return 1;
             });
-    line.getCommandSpec().version("kubectl kvorum " + version());
+    line.getCommandSpec().version("kubectl kvorum " + OperatorVersion.get());
     line.getSubcommands()
         .values()
         .forEach(each ->
@@ -104,8 +105,4 @@ public final class Main {
     return 2;
   }
 
-  static String version() {
-    return Objects.requireNonNullElse(
-        Main.class.getPackage().getImplementationVersion(), "unpackaged");
-  }
 }

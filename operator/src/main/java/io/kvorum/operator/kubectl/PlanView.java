@@ -85,8 +85,8 @@ public record PlanView(
       return new Row("Wait", "about " + until, mayFail, step.reason());
     }
     return new Row(
-        step instanceof Step.CreateVolume ? "CreateVolume" : Events.reason(step),
-        step instanceof Step.MoveLeader ? entry.leader() : Events.member(step),
+        step instanceof Step.CreateVolume ? "CreateVolume" : step.eventReason(),
+        step instanceof Step.MoveLeader ? entry.leader() : step.member(),
         mayFail,
         step.reason());
   }

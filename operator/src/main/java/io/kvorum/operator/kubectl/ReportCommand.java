@@ -1,5 +1,6 @@
 package io.kvorum.operator.kubectl;
 
+import io.kvorum.operator.client.OperatorVersion;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ContainerStatus;
@@ -106,7 +107,7 @@ final class ReportCommand implements Runnable {
         "versions.txt",
         () ->
             "kubectl kvorum %s\nKubernetes %s\n"
-                .formatted(Main.version(), api.client().getKubernetesVersion().getGitVersion()));
+                .formatted(OperatorVersion.get(), api.client().getKubernetesVersion().getGitVersion()));
     if (!missing.isEmpty()) {
       files.put("missing.txt", String.join("\n", missing) + "\n");
     }

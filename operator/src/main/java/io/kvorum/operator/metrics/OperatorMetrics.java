@@ -1,5 +1,6 @@
 package io.kvorum.operator.metrics;
 
+import io.kvorum.operator.client.OperatorVersion;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.javaoperatorsdk.operator.api.monitoring.Metrics;
 import io.javaoperatorsdk.operator.processing.Controller;
@@ -74,13 +75,12 @@ public final class OperatorMetrics implements Metrics {
         .help("1 if this operator is the leader, 0 if it is on standby.")
         .callback(callback -> callback.call(leads() ? 1 : 0))
         .register(registry);
-    String version = OperatorMetrics.class.getPackage().getImplementationVersion();
     Gauge.builder()
         .name("kvorum_operator_build_info")
         .help("Always 1, labeled with the operator's version.")
         .labelNames("version")
         .register(registry)
-        .labelValues(Objects.requireNonNullElse(version, "unpackaged"))
+        .labelValues(OperatorVersion.get())
         .set(1);
   }
 

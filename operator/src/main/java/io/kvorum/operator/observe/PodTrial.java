@@ -1,5 +1,6 @@
 package io.kvorum.operator.observe;
 
+import io.kvorum.operator.pods.PodRevision;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Quantity;
@@ -61,7 +62,7 @@ final class PodTrial {
     String template = desired.templates().of(desired.peerScheme());
     Pod older =
         pods.stream()
-            .filter(pod -> !template.equals(PodTemplate.identity(settings, pod)))
+            .filter(pod -> !template.equals(PodRevision.identity(settings, pod)))
             .findFirst()
             .orElse(null);
     boolean lacksAll = pods.isEmpty() && desired.replicas() > 0;

@@ -1,5 +1,7 @@
 package io.kvorum.operator.observe;
 
+import io.kvorum.operator.pods.MemberArguments;
+import io.kvorum.operator.pods.PodRevision;
 import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
 import io.fabric8.kubernetes.api.model.ContainerStateWaiting;
@@ -52,7 +54,7 @@ final class Pods {
         pod.getMetadata().getDeletionTimestamp() != null,
         life(pod),
         ready,
-        PodTemplate.identity(settings, pod),
+        PodRevision.identity(settings, pod),
         Role.VOTER.text().equals(label(pod, Labels.ROLE)) ? Role.VOTER : Role.LEARNER,
         nodeState(pod, node, knowsNodes),
         trouble(pod, now),
@@ -67,8 +69,8 @@ final class Pods {
         ? Set.of()
         : pod.getSpec().getContainers().stream()
             .flatMap(container -> container.getArgs().stream())
-            .filter(argument -> argument.startsWith(PodTemplate.INITIAL_CLUSTER))
-            .map(argument -> argument.substring(PodTemplate.INITIAL_CLUSTER.length()))
+            .filter(argument -> argument.startsWith(MemberArguments.INITIAL_CLUSTER))
+            .map(argument -> argument.substring(MemberArguments.INITIAL_CLUSTER.length()))
             .flatMap(list -> Stream.of(list.split(",", -1)))
             .map(named -> named.substring(named.indexOf('=') + 1))
             .collect(Collectors.toSet());

@@ -8,6 +8,21 @@ public sealed interface Step {
 
   String reason();
 
+  /// The member that the step is about; empty if it is about the whole cluster.
+  default String member() {
+    return "";
+  }
+
+  /// The reason of the Kubernetes Event for this step; empty for bookkeeping, which gets none.
+  default String eventReason() {
+    return switch (this) {
+      case Inherit _, CreatePod _, DeletePod _, DeleteVolume _, GrowVolume _ -> getClass().getSimpleName();
+      case AddLearner _, Promote _, MoveLeader _, RemoveMember _, UpdatePeerUrl _ -> getClass().getSimpleName();
+      case ApplySupport _, SaveLatches _, SaveRequest _, CreateRecord _, SaveRecord _ -> "";
+      case DeleteRecord _, CreateVolume _, LabelPod _, Wait _, Done _ -> "";
+    };
+  }
+
   /// The member whose copy of the data goes with this step; empty for a step that takes none.
   default Optional<String> copyTaken() {
     return Optional.empty();

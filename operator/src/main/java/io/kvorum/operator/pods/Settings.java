@@ -43,7 +43,6 @@ public final class Settings {
   private static final int DEFAULT_CRASH_LOOP_RESTARTS = 5;
   private static final Duration DEFAULT_REPLACE_AFTER = Duration.ofMinutes(2);
   private static final Duration DEFAULT_BETWEEN_REPLACEMENTS = Duration.ofMinutes(10);
-
   private static final TlsPlaneSpec BY_OPERATOR = new TlsPlaneSpec("Operator", null, null, null);
   private static final TlsPlaneSpec PLAINTEXT = new TlsPlaneSpec("None", null, null, null);
 
@@ -241,7 +240,7 @@ public final class Settings {
         Boolean.TRUE.equals(spec.paused()),
         scheme(tls(Plane.PEER)),
         new Desired.Templates(
-            PodTemplate.hash(this, Scheme.HTTP), PodTemplate.hash(this, Scheme.HTTPS)),
+            PodRevision.hash(this, Scheme.HTTP), PodRevision.hash(this, Scheme.HTTPS)),
         bytes(size()),
         new Desired.Retention(
             keeps(retention().onScaleDown()),
@@ -405,42 +404,6 @@ public final class Settings {
         !"Wait".equals(policy.nodeLost()),
         Objects.requireNonNullElse(policy.crashLoopRestarts(), DEFAULT_CRASH_LOOP_RESTARTS),
         duration(policy.minTimeBetweenReplacements(), DEFAULT_BETWEEN_REPLACEMENTS));
-  }
-
-  /// The flags that come from `spec.config`.
-  List<String> configFlags() {
-    var flags = new ArrayList<String>();
-    ConfigSpec config = spec.config();
-    if (config == null) {
-      return flags;
-    }
-    flag(flags, "quota-backend-bytes", bytesText(config.quotaBackendBytes()));
-    flag(flags, "heartbeat-interval", millis(config.heartbeatInterval()));
-    flag(flags, "election-timeout", millis(config.electionTimeout()));
-    flag(flags, "snapshot-count", config.snapshotCount());
-    flag(flags, "max-request-bytes", config.maxRequestBytes());
-    flag(flags, "max-txn-ops", config.maxTxnOps());
-    flag(flags, "max-feature-level", upstreamEtcd() ? null : config.maxFeatureLevel());
-    AutoCompactionSpec compaction = config.autoCompaction();
-    if (compaction != null && compaction.mode() != null) {
-      flag(flags, "auto-compaction-mode", compaction.mode().toLowerCase(Locale.ROOT));
-      flag(flags, "auto-compaction-retention", compaction.retention());
-    }
-    return flags;
-  }
-
-  private static void flag(List<String> flags, String name, @Nullable Object value) {
-    if (value != null) {
-      flags.add("--" + name + "=" + value);
-    }
-  }
-
-  private static @Nullable String bytesText(@Nullable String quantity) {
-    return quantity == null ? null : Long.toString(bytes(quantity));
-  }
-
-  private static @Nullable String millis(@Nullable String duration) {
-    return duration == null ? null : Long.toString(duration(duration, Duration.ZERO).toMillis());
   }
 
   public static long bytes(String quantity) {

@@ -1,5 +1,6 @@
 package io.kvorum.operator.tls;
 
+import io.kvorum.operator.pods.MemberArguments;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.operator.pods.Plane;
 import io.kvorum.operator.pods.PodTemplate;
@@ -30,7 +31,7 @@ public record Encryption(
   public static Encryption bySpec(Settings settings, List<Pod> pods) {
     String fault =
         "spec.tls.peer: peer TLS is already enabled and cannot be changed back to source None";
-    return settings.tls(Plane.PEER) == null && pods.stream().anyMatch(PodTemplate::encryptsToPeers)
+    return settings.tls(Plane.PEER) == null && pods.stream().anyMatch(MemberArguments::encryptsToPeers)
         ? new Encryption(fault, "", false, "", Map.of())
         : NONE;
   }

@@ -1,5 +1,6 @@
 package io.kvorum.operator.tls;
 
+import io.kvorum.operator.pods.MemberArguments;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.node.net.tls.Trust;
 import io.kvorum.operator.pods.Plane;
@@ -61,7 +62,7 @@ record Handshakes(Plane plane, List<Pod> pods) implements Rotation.Evidence {
     return pod.getStatus() != null
         && pod.getStatus().getPodIP() != null
         && (plane == Plane.PEER
-            ? PodTemplate.encryptsToPeers(pod)
+            ? MemberArguments.encryptsToPeers(pod)
             : !PodTemplate.secret(pod, plane).isEmpty());
   }
 

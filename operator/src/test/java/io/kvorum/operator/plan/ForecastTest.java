@@ -88,8 +88,8 @@ final class ForecastTest {
 
   private static List<String> texts(List<Step> steps) {
     return steps.stream()
-        .filter(step -> !Events.reason(step).isEmpty())
-        .map(step -> Events.reason(step) + " " + Events.member(step) + ": " + step.reason())
+        .filter(step -> !step.eventReason().isEmpty())
+        .map(step -> step.eventReason() + " " + step.member() + ": " + step.reason())
         .toList();
   }
 

@@ -1,5 +1,6 @@
 package io.kvorum.operator.plan;
 
+import io.kvorum.operator.status.StepResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
@@ -152,7 +153,7 @@ final class PluginPageTest {
           Report.of(
               settings,
               new Sight(observed, details, Map.of(), Map.of(), Encryption.NONE),
-              new Report.Taken(decision.step(), decision.objections(), ""),
+              new StepResult(decision.step(), decision.objections(), ""),
               1L,
               status);
       return decision.step();

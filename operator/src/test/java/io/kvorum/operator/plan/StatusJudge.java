@@ -1,5 +1,6 @@
 package io.kvorum.operator.plan;
 
+import io.kvorum.operator.status.StepResult;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
@@ -113,7 +114,7 @@ final class StatusJudge {
         Report.of(
             settings,
             new Sight(seen, Map.of(), Map.of(), Map.of(), Encryption.NONE),
-            new Report.Taken(decision.step(), decision.objections(), ""),
+            new StepResult(decision.step(), decision.objections(), ""),
             1L,
             status);
   }

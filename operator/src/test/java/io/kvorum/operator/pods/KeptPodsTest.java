@@ -77,7 +77,7 @@ final class KeptPodsTest {
     for (JsonNode each : kept) {
       Settings settings = settings(withDefaults((ObjectNode) each.path("cluster")));
       Pod pod = JSON.treeToValue(each.path("pod"), Pod.class);
-      assertThat(PodTemplate.identity(settings, pod))
+      assertThat(PodRevision.identity(settings, pod))
           .as(
               "the template of Pod %s; with another one it is restarted",
               pod.getMetadata().getName())

@@ -97,7 +97,7 @@ final class PodPolicyTest {
     Settings mirrored = settings(FEW_IMAGES, "");
     assertThat(pod(mirrored).getSpec().getContainers().getFirst().getImage())
         .isEqualTo("mirror/store:v1");
-    assertThat(PodTemplate.identity(mirrored, running))
+    assertThat(PodRevision.identity(mirrored, running))
         .isEqualTo(mirrored.desired().templates().of(Scheme.HTTPS));
   }
 }

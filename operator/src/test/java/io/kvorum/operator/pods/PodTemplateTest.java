@@ -40,21 +40,21 @@ final class PodTemplateTest {
   @Test
   void newOperator_restartsNobody() {
     Settings settings = settings("u1", "1");
-    assertThat(PodTemplate.identity(settings, podOfAnEarlierOperator(settings)))
+    assertThat(PodRevision.identity(settings, podOfAnEarlierOperator(settings)))
         .isEqualTo(settings.desired().templates().http());
   }
 
   @Test
   void adoptedPod_isNotRestarted() {
     Settings now = settings("u2", "1");
-    assertThat(PodTemplate.identity(now, podOfAnEarlierOperator(settings("u1", "1"))))
+    assertThat(PodRevision.identity(now, podOfAnEarlierOperator(settings("u1", "1"))))
         .isEqualTo(now.desired().templates().http());
   }
 
   @Test
   void editedSpec_restartsMembers() {
     Pod pod = podOfAnEarlierOperator(settings("u1", "1"));
-    assertThat(PodTemplate.identity(settings("u1", "2"), pod)).isEqualTo("earlier");
+    assertThat(PodRevision.identity(settings("u1", "2"), pod)).isEqualTo("earlier");
   }
 
   private static Settings cluster(int generation, String spec, String status) {
@@ -101,7 +101,7 @@ final class PodTemplateTest {
 
     assertThat(Serialization.asJson(pod.getSpec().getTopologySpreadConstraints()))
         .contains("{\"key\":\"kvorum.io/member\",\"operator\":\"NotIn\",\"values\":[\"demo-2\"]}");
-    assertThat(PodTemplate.identity(settings, pod))
+    assertThat(PodRevision.identity(settings, pod))
         .isEqualTo(settings.desired().templates().of(Scheme.HTTPS));
   }
 
@@ -116,14 +116,14 @@ final class PodTemplateTest {
         .put(Labels.SPEC, Content.hash(List.of(Scheme.HTTP, kept.spec())));
 
     assertThat(Plane.values()).allMatch(plane -> kept.tls(plane) == null);
-    assertThat(PodTemplate.identity(kept, pod)).isEqualTo(kept.desired().templates().http());
+    assertThat(PodRevision.identity(kept, pod)).isEqualTo(kept.desired().templates().http());
     for (String status :
         List.of(
             "{clusterID: c1, observedGeneration: 4}",
             "{clusterID: c1, observedGeneration: 5, tlsDefaults: true}")) {
       Settings edited = cluster(5, spec, status);
       assertThat(Plane.values()).allMatch(edited::asksForCertificates);
-      assertThat(PodTemplate.identity(edited, pod)).isEqualTo("earlier");
+      assertThat(PodRevision.identity(edited, pod)).isEqualTo("earlier");
     }
   }
 
@@ -148,10 +148,10 @@ final class PodTemplateTest {
       Pod pod = podOfAnEarlierOperator(settings.trusting("old"));
       String wanted = settings.desired().templates().http();
 
-      assertThat(PodTemplate.identity(settings, pod))
+      assertThat(PodRevision.identity(settings, pod))
           .as("while they are unknown")
           .isEqualTo(wanted);
-      assertThat(PodTemplate.identity(settings.trusting("new"), pod).equals(wanted))
+      assertThat(PodRevision.identity(settings.trusting("new"), pod).equals(wanted))
           .isEqualTo(image.equals("store"));
     }
   }

@@ -108,7 +108,7 @@ final class ReportTest {
         Report.of(
             SETTINGS,
             new Sight(observed, Map.of(), Map.of(), Map.of(), Encryption.NONE),
-            new Report.Taken(new Step.Wait("demo-2 starts as a learner"), List.of(), ""),
+            new StepResult(new Step.Wait("demo-2 starts as a learner"), List.of(), ""),
             1L,
             null);
     Condition found =

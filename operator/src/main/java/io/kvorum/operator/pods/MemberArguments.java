@@ -1,0 +1,211 @@
+package io.kvorum.operator.pods;
+
+import io.kvorum.crds.AutoCompactionSpec;
+import io.kvorum.crds.ConfigSpec;
+import java.time.Duration;
+import java.util.Locale;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.api.model.Affinity;
+import io.fabric8.kubernetes.api.model.AffinityBuilder;
+import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.ContainerBuilder;
+import io.fabric8.kubernetes.api.model.EnvVar;
+import io.fabric8.kubernetes.api.model.EnvVarBuilder;
+import io.fabric8.kubernetes.api.model.KeyToPath;
+import io.fabric8.kubernetes.api.model.LabelSelectorRequirement;
+import io.fabric8.kubernetes.api.model.LocalObjectReference;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodBuilder;
+import io.fabric8.kubernetes.api.model.PodSecurityContext;
+import io.fabric8.kubernetes.api.model.PodSecurityContextBuilder;
+import io.fabric8.kubernetes.api.model.Probe;
+import io.fabric8.kubernetes.api.model.ProbeBuilder;
+import io.fabric8.kubernetes.api.model.TopologySpreadConstraint;
+import io.fabric8.kubernetes.api.model.TopologySpreadConstraintBuilder;
+import io.fabric8.kubernetes.api.model.Volume;
+import io.fabric8.kubernetes.api.model.VolumeBuilder;
+import io.fabric8.kubernetes.api.model.VolumeMount;
+import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
+import io.kvorum.crds.PodTemplateSpec;
+import io.kvorum.crds.TlsPlaneSpec;
+import io.kvorum.crds.TlsSpec;
+import io.kvorum.operator.plan.Naming;
+import io.kvorum.operator.plan.PodState;
+import io.kvorum.operator.plan.Scheme;
+import io.kvorum.operator.plan.Step;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The etcd flags and environment variables that a member is started with.
+public final class MemberArguments {
+
+  /// Begins the flag that names the members a Pod is told of: `name=peerURL,...`.
+  public static final String INITIAL_CLUSTER = "--initial-cluster=";
+
+  private static final String LISTEN_TO_PEERS = "--listen-peer-urls=";
+
+  private final Settings settings;
+  private final Scheme peerScheme;
+
+  MemberArguments(Settings settings, Scheme peerScheme) {
+    this.settings = settings;
+    this.peerScheme = peerScheme;
+  }
+
+  List<String> flags(Step.CreatePod step) {
+    Naming naming = settings.naming();
+    var flags = new ArrayList<String>();
+    flags.add("--name=" + step.member());
+    flags.add("--data-dir=" + PodTemplate.DATA_DIR);
+    flags.add(LISTEN_TO_PEERS + peerListeners());
+    flags.add("--listen-client-urls=" + clientScheme().text() + "://0.0.0.0:" + Naming.CLIENT_PORT);
+    flags.add("--initial-advertise-peer-urls=" + naming.peerUrl(step.member(), peerScheme));
+    flags.add("--advertise-client-urls=" + naming.clientUrl(step.member(), clientScheme()));
+    flags.add("--initial-cluster-token=" + token(settings));
+    flags.add(
+        INITIAL_CLUSTER
+            + step.initialCluster().stream()
+                .map(member -> member.name() + "=" + member.peerUrl())
+                .collect(Collectors.joining(",")));
+    if (step.startsAs() == Step.StartsAs.EXISTING) {
+      flags.add("--initial-cluster-state=existing");
+    }
+    flags.add("--pre-vote=true");
+    if (settings.maxLearners() > 1) {
+      flags.add("--max-learners=" + settings.maxLearners());
+    }
+    flags.add("--listen-metrics-urls=http://0.0.0.0:" + PodTemplate.METRICS_PORT);
+    flags.addAll(tlsFlags());
+    flags.addAll(configFlags());
+    return flags;
+  }
+
+  /// The flags that come from `spec.config`.
+  private List<String> configFlags() {
+    var flags = new ArrayList<String>();
+    ConfigSpec config = settings.spec().config();
+    if (config == null) {
+      return flags;
+    }
+    flag(flags, "quota-backend-bytes", bytesText(config.quotaBackendBytes()));
+    flag(flags, "heartbeat-interval", millis(config.heartbeatInterval()));
+    flag(flags, "election-timeout", millis(config.electionTimeout()));
+    flag(flags, "snapshot-count", config.snapshotCount());
+    flag(flags, "max-request-bytes", config.maxRequestBytes());
+    flag(flags, "max-txn-ops", config.maxTxnOps());
+    flag(flags, "max-feature-level", settings.upstreamEtcd() ? null : config.maxFeatureLevel());
+    AutoCompactionSpec compaction = config.autoCompaction();
+    if (compaction != null && compaction.mode() != null) {
+      flag(flags, "auto-compaction-mode", compaction.mode().toLowerCase(Locale.ROOT));
+      flag(flags, "auto-compaction-retention", compaction.retention());
+    }
+    return flags;
+  }
+
+  private static void flag(List<String> flags, String name, @Nullable Object value) {
+    if (value != null) {
+      flags.add("--" + name + "=" + value);
+    }
+  }
+
+  private static @Nullable String bytesText(@Nullable String quantity) {
+    return quantity == null ? null : Long.toString(Settings.bytes(quantity));
+  }
+
+  private static @Nullable String millis(@Nullable String duration) {
+    return duration == null ? null : Long.toString(Settings.duration(duration, Duration.ZERO).toMillis());
+  }
+
+  /// A member whose peer URL is about to say https listens for that already. Upstream etcd can't do
+  /// so on one port, and needs not: its members talk as long as one of two reaches the other.
+  private String peerListeners() {
+    boolean both = hasFiles(Plane.PEER) && !settings.upstreamEtcd();
+    return Stream.of(peerScheme, both ? Scheme.HTTPS : peerScheme)
+        .distinct()
+        .map(scheme -> scheme.text() + "://0.0.0.0:" + Naming.PEER_PORT)
+        .collect(Collectors.joining(","));
+  }
+
+  /// Two clusters of one name, one after the other, must not take each other's messages.
+  public static String token(Settings settings) {
+    String uid = settings.uid();
+    return settings.naming().cluster() + "-" + uid.substring(0, Math.min(8, uid.length()));
+  }
+
+  Scheme clientScheme() {
+    return Settings.scheme(settings.tls(Plane.CLIENT));
+  }
+
+  /// A member that is dialled by TLS needs them, whatever the spec says by now.
+  boolean hasFiles(Plane plane) {
+    return settings.tls(plane) != null || (plane == Plane.PEER && peerScheme == Scheme.HTTPS);
+  }
+
+  private List<String> tlsFlags() {
+    var flags = new ArrayList<String>();
+    if (hasFiles(Plane.PEER)) {
+      String at = PodTemplate.TLS_MOUNT + "peer/";
+      flags.add("--peer-cert-file=" + at + "tls.crt");
+      flags.add("--peer-key-file=" + at + "tls.key");
+      flags.add("--peer-trusted-ca-file=" + at + "ca.crt");
+      flags.add("--peer-client-cert-auth=true");
+    }
+    if (hasFiles(Plane.CLIENT)) {
+      String at = PodTemplate.TLS_MOUNT + "client/";
+      flags.add("--cert-file=" + at + "tls.crt");
+      flags.add("--key-file=" + at + "tls.key");
+      if (settings.asksForCertificates(Plane.CLIENT)) {
+        flags.add("--trusted-ca-file=" + at + "ca.crt");
+        flags.add("--client-cert-auth=true");
+      }
+    }
+    return flags;
+  }
+
+  /// The seed is told by a ConfigMap, which is read at each start of the container: once the
+  /// cluster is formed, an emptied volume cannot make it form another.
+  List<EnvVar> env(Step.CreatePod step) {
+    if (step.startsAs() == Step.StartsAs.EXISTING) {
+      return List.of();
+    }
+    return List.of(
+        new EnvVarBuilder()
+            .withName("ETCD_INITIAL_CLUSTER_STATE")
+            .withNewValueFrom()
+            .withNewConfigMapKeyRef()
+            .withName(settings.naming().bootstrapState())
+            .withKey(PodTemplate.STATE_KEY)
+            .endConfigMapKeyRef()
+            .endValueFrom()
+            .build());
+  }
+
+  /// Upstream etcd looks a peer's address up in DNS, which knows a new Pod only after a while. The
+  /// operator's authority signs for members alone, so that proves nothing more. A version ignores a
+  /// variable that it lacks.
+  List<EnvVar> peerCheck() {
+    TlsPlaneSpec peer = settings.tls(Plane.PEER);
+    if (!settings.upstreamEtcd() || peer == null || !"Operator".equals(peer.source())) {
+      return List.of();
+    }
+    String prefix =
+        settings.version().matches("v?3\\.[45](\\D.*)?") ? "ETCD_EXPERIMENTAL_" : "ETCD_";
+    return List.of(new EnvVar(prefix + "PEER_SKIP_CLIENT_SAN_VERIFICATION", "true", null));
+  }
+
+  /// Whether other members have to dial it by TLS.
+  public static boolean encryptsToPeers(Pod pod) {
+    return pod.getSpec().getContainers().stream()
+        .flatMap(container -> container.getArgs().stream())
+        .anyMatch(argument -> argument.startsWith(LISTEN_TO_PEERS + Scheme.HTTPS.text()));
+  }
+}

@@ -1,0 +1,97 @@
+package io.kvorum.operator.pods;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.api.model.Affinity;
+import io.fabric8.kubernetes.api.model.AffinityBuilder;
+import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.ContainerBuilder;
+import io.fabric8.kubernetes.api.model.EnvVar;
+import io.fabric8.kubernetes.api.model.EnvVarBuilder;
+import io.fabric8.kubernetes.api.model.KeyToPath;
+import io.fabric8.kubernetes.api.model.LabelSelectorRequirement;
+import io.fabric8.kubernetes.api.model.LocalObjectReference;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodBuilder;
+import io.fabric8.kubernetes.api.model.PodSecurityContext;
+import io.fabric8.kubernetes.api.model.PodSecurityContextBuilder;
+import io.fabric8.kubernetes.api.model.Probe;
+import io.fabric8.kubernetes.api.model.ProbeBuilder;
+import io.fabric8.kubernetes.api.model.TopologySpreadConstraint;
+import io.fabric8.kubernetes.api.model.TopologySpreadConstraintBuilder;
+import io.fabric8.kubernetes.api.model.Volume;
+import io.fabric8.kubernetes.api.model.VolumeBuilder;
+import io.fabric8.kubernetes.api.model.VolumeMount;
+import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
+import io.kvorum.crds.PodTemplateSpec;
+import io.kvorum.crds.TlsPlaneSpec;
+import io.kvorum.crds.TlsSpec;
+import io.kvorum.operator.plan.Naming;
+import io.kvorum.operator.plan.PodState;
+import io.kvorum.operator.plan.Scheme;
+import io.kvorum.operator.plan.Step;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Decides whether a Pod is up to date, by the hashes in its annotations.
+public final class PodRevision {
+
+  private PodRevision() {}
+
+  /// The template a Pod counts as. It is the present one while what the spec says of Pods is the
+  /// same, though this operator would make the Pod otherwise than the one that made it: a changed
+  /// default alone restarts nobody.
+  public static String identity(Settings settings, Pod pod) {
+    Map<String, String> annotations =
+        Objects.requireNonNullElse(pod.getMetadata().getAnnotations(), Map.<String, String>of());
+    String trust = settings.trustAtStart();
+    if (!trust.isEmpty() && !trust.equals(annotations.getOrDefault(Labels.TRUST, trust))) {
+      return "other authorities";
+    }
+    String written = annotations.get(Labels.SPEC);
+    for (Scheme scheme : Scheme.values()) {
+      // Operators from before the bundles took spec.tls as it is written.
+      if (specHash(settings, scheme, tlsOfPods(settings)).equals(written)
+          || (!settings.tlsDefaults()
+              && specHash(settings, scheme, settings.spec().tls()).equals(written))) {
+        return settings.desired().templates().of(scheme);
+      }
+    }
+    return annotations.getOrDefault(Labels.TEMPLATE, "");
+  }
+
+  /// What a Pod has of `spec.tls`: its bundles hide where certificates come from.
+  private static TlsSpec tlsOfPods(Settings settings) {
+    return new TlsSpec(tlsOfPods(settings, Plane.PEER), tlsOfPods(settings, Plane.CLIENT));
+  }
+
+  private static @Nullable TlsPlaneSpec tlsOfPods(Settings settings, Plane plane) {
+    return settings.tls(plane) == null
+        ? null
+        : new TlsPlaneSpec(
+            null, null, settings.asksForCertificates(plane) ? "Required" : "None", null);
+  }
+
+  /// What identifies the part of the spec that shapes Pods.
+  private static String specHash(Settings settings, Scheme peerScheme, @Nullable TlsSpec tls) {
+    return Content.hash(List.of(peerScheme, settings.specOfPods(tls)));
+  }
+
+  /// What identifies the Pod of any member of the cluster, apart from who it is and whom it knows.
+  static String hash(Settings settings, Scheme peerScheme) {
+    return Content.hash(new PodTemplate(settings, peerScheme).build(PodTemplate.nobody(peerScheme), ""));
+  }
+
+  /// The value of the annotation [Labels#SPEC] for a new Pod.
+  static String specHash(Settings settings, Scheme peerScheme) {
+    return specHash(settings, peerScheme, tlsOfPods(settings));
+  }
+}

@@ -1,0 +1,98 @@
+package io.kvorum.operator.pods;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.api.model.Affinity;
+import io.fabric8.kubernetes.api.model.AffinityBuilder;
+import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.ContainerBuilder;
+import io.fabric8.kubernetes.api.model.EnvVar;
+import io.fabric8.kubernetes.api.model.EnvVarBuilder;
+import io.fabric8.kubernetes.api.model.KeyToPath;
+import io.fabric8.kubernetes.api.model.LabelSelectorRequirement;
+import io.fabric8.kubernetes.api.model.LocalObjectReference;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodBuilder;
+import io.fabric8.kubernetes.api.model.PodSecurityContext;
+import io.fabric8.kubernetes.api.model.PodSecurityContextBuilder;
+import io.fabric8.kubernetes.api.model.Probe;
+import io.fabric8.kubernetes.api.model.ProbeBuilder;
+import io.fabric8.kubernetes.api.model.TopologySpreadConstraint;
+import io.fabric8.kubernetes.api.model.TopologySpreadConstraintBuilder;
+import io.fabric8.kubernetes.api.model.Volume;
+import io.fabric8.kubernetes.api.model.VolumeBuilder;
+import io.fabric8.kubernetes.api.model.VolumeMount;
+import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
+import io.kvorum.crds.PodTemplateSpec;
+import io.kvorum.crds.TlsPlaneSpec;
+import io.kvorum.crds.TlsSpec;
+import io.kvorum.operator.plan.Naming;
+import io.kvorum.operator.plan.PodState;
+import io.kvorum.operator.plan.Scheme;
+import io.kvorum.operator.plan.Step;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The startup, liveness and readiness probes of a member.
+///
+/// Liveness checks only the process, because a restart does not help a member that lacks a quorum.
+/// Readiness checks the quorum. Early versions of upstream etcd have no `/livez` and `/readyz`, so
+/// they get a TCP probe and `/health`. The kubelet cannot present a client certificate, so with
+/// client TLS the probes use the metrics port.
+final class Probes {
+
+  /// Seconds a member may take to replay its log before it counts as stuck.
+  private static final int START_LIMIT_SECONDS = 900;
+
+  private final Settings settings;
+
+  Probes(Settings settings) {
+    this.settings = settings;
+  }
+
+  Probe startup() {
+    return probe("/livez", Naming.PEER_PORT)
+        .withPeriodSeconds(1)
+        .withTimeoutSeconds(2)
+        .withFailureThreshold(START_LIMIT_SECONDS)
+        .build();
+  }
+
+  Probe liveness() {
+    return probe("/livez", Naming.PEER_PORT)
+        .withPeriodSeconds(10)
+        .withTimeoutSeconds(5)
+        .withFailureThreshold(6)
+        .build();
+  }
+
+  Probe readiness() {
+    ProbeBuilder probe =
+        settings.upstreamEtcd() ? http("/health") : probe("/readyz", Naming.PEER_PORT);
+    return probe.withPeriodSeconds(2).withTimeoutSeconds(5).withFailureThreshold(3).build();
+  }
+
+  private ProbeBuilder probe(String path, int portOfUpstream) {
+    return settings.upstreamEtcd()
+        ? new ProbeBuilder().withNewTcpSocket().withNewPort(portOfUpstream).endTcpSocket()
+        : http(path);
+  }
+
+  private ProbeBuilder http(String path) {
+    int port = settings.tls(Plane.CLIENT) == null ? Naming.CLIENT_PORT : PodTemplate.METRICS_PORT;
+    return new ProbeBuilder()
+        .withNewHttpGet()
+        .withPath(path)
+        .withNewPort(port)
+        .withScheme("HTTP")
+        .endHttpGet();
+  }
+}

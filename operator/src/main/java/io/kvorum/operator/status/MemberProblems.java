@@ -1,0 +1,187 @@
+package io.kvorum.operator.status;
+
+import io.fabric8.kubernetes.api.model.Condition;
+import io.kvorum.crds.MemberStatus;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.observe.Sight;
+import io.kvorum.operator.observe.StatusText;
+import io.kvorum.operator.plan.Copies;
+import io.kvorum.operator.plan.Decision;
+import io.kvorum.operator.plan.Desired;
+import io.kvorum.operator.plan.Health;
+import io.kvorum.operator.plan.Latches;
+import io.kvorum.operator.plan.Listed;
+import io.kvorum.operator.plan.Member;
+import io.kvorum.operator.plan.MemberRecord;
+import io.kvorum.operator.plan.Observed;
+import io.kvorum.operator.plan.PodState;
+import io.kvorum.operator.plan.Reading;
+import io.kvorum.operator.plan.Scheme;
+import io.kvorum.operator.plan.Stall;
+import io.kvorum.operator.plan.Step;
+import io.kvorum.operator.plan.VolumeState;
+import io.kvorum.operator.plan.Window;
+import io.kvorum.operator.pods.Labels;
+import io.kvorum.operator.pods.PodTemplate;
+import io.kvorum.operator.pods.Settings;
+import io.kvorum.operator.tls.Encryption;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Describes what is wrong with each member, for the `Degraded` condition. It only reports: the
+/// planner decides whether a member is replaced.
+final class MemberProblems {
+
+  /// A Pod that has not started by then has a reason.
+  private static final Duration START_LIMIT = Duration.ofSeconds(45);
+
+  /// The time for a Pod to end, and for the next to start.
+  private static final Duration RESTART_LIMIT = Duration.ofMinutes(2);
+
+  private final ClusterHealth cluster;
+  private final Settings settings;
+  private final Observed observed;
+
+  MemberProblems(ClusterHealth cluster) {
+    this.cluster = cluster;
+    this.settings = cluster.settings();
+    this.observed = cluster.sight().observed();
+  }
+
+  Stream<Problem> troubles() {
+    return observed.members().stream().flatMap(member -> trouble(member).stream());
+  }
+
+  private Optional<Problem> trouble(Member member) {
+    // The operator itself deletes the claims of those who left or never joined.
+    boolean belongs =
+        member.record().phase() != MemberRecord.Phase.GONE
+            && (member.seed() || member.record().memberId() != null);
+    if (belongs && Copies.isDoomed(member)) {
+      return Optional.of(
+          new Problem(
+              "VolumeDeleted",
+              ("PersistentVolumeClaim %s was deleted; the data will be replicated to a new" + " member before the Pod is removed")
+                      .formatted(member.name())
+                  + " its Pod ends"));
+    }
+    return switch (member.record().phase()) {
+      case VOTER -> troubleOfVoter(member);
+      case GONE -> Optional.empty();
+      case SUSPECT ->
+          isPlanned(member)
+              ? Optional.empty()
+              : Optional.of(new Problem(reason(member), message(member, member.record().reason())));
+      case JOINING, LEARNER ->
+          cannotStart(member)
+              ? Optional.of(new Problem(reason(member), message(member, "it has not started")))
+              : Optional.empty();
+    };
+  }
+
+  /// Records are not kept up without a quorum, nor while the cluster is paused.
+  private Optional<Problem> troubleOfVoter(Member member) {
+    if (isCutOff(member)) {
+      return Optional.of(new Problem("NoLeader", message(member, "it has no leader")));
+    }
+    if (member.answers()) {
+      return cluster.details(member).trouble().isEmpty()
+          ? Optional.empty()
+          : Optional.of(new Problem("Sidecar", message(member, "it receives no client traffic")));
+    }
+    boolean unrecorded = !cluster.listKnown() || settings.desired().paused();
+    return unrecorded && !member.isReady() && !isPlanned(member)
+        ? Optional.of(new Problem(reason(member), message(member, "it is not responding")))
+        : Optional.empty();
+  }
+
+  /// Its Pod is not ready either, so this is more than an election. Where others are down, they are
+  /// the trouble.
+  private boolean isCutOff(Member member) {
+    return member.isCutOff()
+        && !isPlanned(member)
+        && (cluster.listKnown() || observed.members().stream().allMatch(Member::answers));
+  }
+
+  /// A member that sleeps is down, and one that wakes or is renewed for a moment: no trouble.
+  private boolean isPlanned(Member member) {
+    Latches.Operation operation = cluster.latches().operation();
+    boolean renewed =
+        operation != null
+            && operation.kind() == Latches.Kind.UPDATE_MEMBER
+            && operation.target().equals(member.name());
+    boolean onItsWay =
+        renewed
+            ? cluster.details(member).trouble().isEmpty()
+                && observed
+                    .now()
+                    .isBefore(Objects.requireNonNull(operation).startedAt().plus(RESTART_LIMIT))
+            : !cluster.wasWhole() && !isLate(member) && Copies.dataIsThere(member);
+    return settings.replicas() == 0 || (onItsWay && !hasFailed(member));
+  }
+
+  /// One that takes its time to start is no trouble yet. One that is not announced to the store
+  /// cannot run, unless the cluster is to be formed with it.
+  private boolean cannotStart(Member member) {
+    boolean mayRun = member.seed() || member.record().memberId() != null;
+    return !member.answers() && ((hasFailed(member) && mayRun) || isLate(member));
+  }
+
+  private static boolean hasFailed(Member member) {
+    return member.pod() instanceof PodState.Present pod
+        && (pod.restarts() > 0 || pod.trouble() != PodState.Trouble.NONE);
+  }
+
+  private boolean isLate(Member member) {
+    return !cluster.details(member).trouble().isEmpty()
+        || observed.now().minus(START_LIMIT).isAfter(cluster.details(member).since());
+  }
+
+  String message(Member member, String why) {
+    if (member.pod() instanceof PodState.Absent) {
+      return "%s: %s".formatted(member.name(), why);
+    }
+    String words = cluster.details(member).trouble();
+    String more = words.isEmpty() ? "see kubectl logs %s".formatted(member.name()) : words;
+    return "Pod %s: %s; %s".formatted(member.name(), why, more);
+  }
+
+  private String reason(Member member) {
+    if (!member.answers() && Copies.hasLostData(member)) {
+      return "DataGone";
+    }
+    return switch (member.pod()) {
+      case PodState.Absent() -> "PodMissing";
+      case PodState.Present pod ->
+          switch (pod.trouble()) {
+            case NONE -> reasonWithoutTrouble(member, pod);
+            case STUCK -> pod.terminating() ? "Terminating" : "CannotStart";
+            case UNSCHEDULABLE -> "Unschedulable";
+            case IMAGE -> "ImagePull";
+            case CONFIGURATION -> "Configuration";
+            case OUT_OF_MEMORY -> "OutOfMemory";
+            case EVICTED -> "Evicted";
+          };
+    };
+  }
+
+  private String reasonWithoutTrouble(Member member, PodState.Present pod) {
+    if (pod.life() == PodState.Life.PENDING && !cluster.details(member).trouble().isEmpty()) {
+      return "CannotStart";
+    }
+    return pod.restarts() > 0 ? "Restarting" : "NotAnswering";
+  }
+}

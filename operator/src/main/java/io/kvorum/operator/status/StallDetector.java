@@ -1,0 +1,195 @@
+package io.kvorum.operator.status;
+
+import io.fabric8.kubernetes.api.model.Condition;
+import io.kvorum.crds.MemberStatus;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.observe.Sight;
+import io.kvorum.operator.observe.StatusText;
+import io.kvorum.operator.plan.Copies;
+import io.kvorum.operator.plan.Decision;
+import io.kvorum.operator.plan.Desired;
+import io.kvorum.operator.plan.Health;
+import io.kvorum.operator.plan.Latches;
+import io.kvorum.operator.plan.Listed;
+import io.kvorum.operator.plan.Member;
+import io.kvorum.operator.plan.MemberRecord;
+import io.kvorum.operator.plan.Observed;
+import io.kvorum.operator.plan.PodState;
+import io.kvorum.operator.plan.Reading;
+import io.kvorum.operator.plan.Scheme;
+import io.kvorum.operator.plan.Stall;
+import io.kvorum.operator.plan.Step;
+import io.kvorum.operator.plan.VolumeState;
+import io.kvorum.operator.plan.Window;
+import io.kvorum.operator.pods.Labels;
+import io.kvorum.operator.pods.PodTemplate;
+import io.kvorum.operator.pods.Settings;
+import io.kvorum.operator.tls.Encryption;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the problem that the operator cannot fix by itself, for the `Stalled` condition.
+final class StallDetector {
+
+  private static final Pattern NOT_ROOT =
+      Pattern.compile("etcdserver: (user name is empty|user name not found|permission denied)");
+
+  /// No start, election or growth of a volume takes so long.
+  private static final Duration PROGRESS_LIMIT = Duration.ofMinutes(5);
+
+  /// Troubles that no waiting mends.
+  private static final Set<String> STALLING =
+      Set.of(
+          "Unschedulable", "ImagePull", "Configuration", "OutOfMemory", "Sidecar", "CannotStart");
+
+  private final ClusterHealth cluster;
+  private final Settings settings;
+  private final Observed observed;
+  private final MemberProblems members;
+
+  StallDetector(ClusterHealth cluster, MemberProblems members) {
+    this.cluster = cluster;
+    this.settings = cluster.settings();
+    this.observed = cluster.sight().observed();
+    this.members = members;
+  }
+
+  Optional<Problem> findStall() {
+    return refusal()
+        .or(this::volumesOfAnother)
+        .or(this::writesRefused)
+        .or(this::lockedOut)
+        .or(() -> members.troubles().filter(trouble -> STALLING.contains(trouble.reason())).findFirst())
+        .or(() -> Stall.of(settings.desired(), observed).map(this::trouble))
+        .or(this::longWithoutQuorum)
+        .or(() -> volumeGrows().filter(_ -> hasLasted("Ready", "True")));
+  }
+
+  /// What Kubernetes does not take.
+  Optional<Problem> refusal() {
+    if (!cluster.sight().encryption().fault().isEmpty()) {
+      return Optional.of(new Problem("Certificates", cluster.sight().encryption().fault()));
+    }
+    String pod = observed.refused().pod();
+    if (!pod.isEmpty() && cluster.sight().encryption().usable()) {
+      return Optional.of(
+          new Problem(
+              "PodRefused",
+              "the spec would produce an invalid Pod, so existing Pods are left unchanged: " + pod));
+    }
+    return cluster.result().objections().stream()
+        .findFirst()
+        .map(first -> new Problem("StepRefused", first.step().reason() + ": " + first.why()));
+  }
+
+  private Optional<Problem> volumesOfAnother() {
+    boolean undecided =
+        (settings.desired().existingVolumes() == Desired.ExistingVolumes.UNDECIDED
+                || (settings.desired().existingVolumes() == Desired.ExistingVolumes.ADOPT
+                    && observed.leftovers().earlier().areSeveral()))
+            && observed.members().isEmpty()
+            && !cluster.latches().bootstrapped();
+    return undecided && !observed.existingVolumes().isEmpty()
+        ? Optional.of(new Problem("VolumesExist", cluster.doing()))
+        : Optional.empty();
+  }
+
+  /// A member of Kvorum that finds its own data wrong ends, and its alarm stops nobody else.
+  Optional<Problem> writesRefused() {
+    boolean corrupt =
+        cluster.alarms().stream().anyMatch(alarm -> alarm.contains("CORRUPT"))
+            && (settings.upstreamEtcd() || cluster.wellVoters() == cluster.voters());
+    return corrupt
+        ? Optional.of(
+            new Problem(
+                "Corrupt",
+                "the CORRUPT alarm blocks all writes; find the member with etcdctl alarm" + " list, delete its Pod and PersistentVolumeClaim, then run etcdctl alarm" + " disarm"))
+        : noSpace();
+  }
+
+  private Optional<Problem> noSpace() {
+    return cluster.alarms().stream()
+        .filter(alarm -> alarm.contains("NOSPACE"))
+        .findFirst()
+        .map(_ ->
+            new Problem(
+                "NoSpace",
+                "the store has exceeded its quota and rejects writes; compact it or increase" + " spec.config.quotaBackendBytes, then run etcdctl alarm disarm"));
+  }
+
+  /// The operator has no password: the store knows it by its client certificate, or not at all.
+  private Optional<Problem> lockedOut() {
+    return NOT_ROOT
+        .matcher(cluster.whyOutOfReach() + " " + cluster.doing())
+        .results()
+        .findFirst()
+        .map(words ->
+            new Problem(
+                "Authentication",
+                ("the operator cannot authenticate as root (%s), so it cannot add, replace or" + " update members;")
+                        .formatted(words.group())
+                    + " run etcdctl auth disable, set spec.tls to {} (or require client" + " certificates and give the members one with CN=root), then enable auth again"));
+  }
+
+  private Problem trouble(Stall found) {
+    return new Problem(
+        found.reason(), found.member().map(m -> members.message(m, found.why())).orElse(found.why()));
+  }
+
+  /// Whatever the cause is: the operator has tried for long enough.
+  private Optional<Problem> longWithoutQuorum() {
+    String reason = "NoProgress";
+    Condition stalled = cluster.before("Stalled");
+    boolean overdue =
+        (stalled != null && reason.equals(stalled.getReason()))
+            || (hasLasted("Reconciling", "False") && hasLasted("QuorumHealthy", "True"));
+    if (!overdue || cluster.quorumWell() || settings.replicas() == 0) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Problem(
+            reason,
+            "the cluster has had no quorum for more than %d minutes: %s"
+                .formatted(
+                    PROGRESS_LIMIT.toMinutes(),
+                    members.troubles().findFirst().map(Problem::message).orElse(cluster.doing()))));
+  }
+
+  Optional<Problem> volumeGrows() {
+    return observed.members().stream()
+        .filter(member ->
+            member.volume() instanceof Reading.Known<VolumeState>(VolumeState.Present claim)
+                && claim.capacity() > 0
+                && claim.capacity() < settings.desired().volumeBytes())
+        .findFirst()
+        .map(member ->
+            new Problem(
+                "VolumeGrows",
+                ("PersistentVolumeClaim %s has not been expanded yet; run kubectl describe pvc" + " %1$s to see why, and whether its Pod must be restarted")
+                    .formatted(member.name())));
+  }
+
+  /// Whether the condition has had one status for too long, and not this one.
+  private boolean hasLasted(String type, String good) {
+    Condition condition = cluster.before(type);
+    return condition != null
+        && !good.equals(condition.getStatus())
+        && condition.getLastTransitionTime() != null
+        && observed
+            .now()
+            .isAfter(Instant.parse(condition.getLastTransitionTime()).plus(PROGRESS_LIMIT));
+  }
+}
