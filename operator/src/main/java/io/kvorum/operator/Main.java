@@ -1,5 +1,12 @@
 package io.kvorum.operator;
 
+import io.kvorum.operator.process.HealthServer;
+import io.kvorum.operator.process.LeaderElection;
+import io.kvorum.operator.process.OperatorOptions;
+import io.kvorum.operator.process.StartupChecks;
+import io.kvorum.operator.reconcile.ClusterReconciler;
+import io.kvorum.operator.reconcile.OperationReconciler;
+
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -10,9 +17,9 @@ import io.javaoperatorsdk.operator.api.config.ConfigurationServiceOverrider;
 import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
 import io.javaoperatorsdk.operator.processing.event.rate.LinearRateLimiter;
 import io.javaoperatorsdk.operator.processing.retry.GenericRetry;
-import io.kvorum.operator.client.Clients;
+import io.kvorum.operator.client.KubernetesClients;
 import io.kvorum.operator.metrics.OperatorMetrics;
-import io.kvorum.operator.store.Stores;
+import io.kvorum.operator.store.AdminClient;
 import java.io.IOException;
 import java.security.Security;
 import java.time.Duration;
@@ -50,13 +57,13 @@ public final class Main {
   public static void main(String[] arguments) {
     rememberNamesBriefly();
     try {
-      Options options = Options.parse(List.of(arguments), System.getenv());
+      OperatorOptions options = OperatorOptions.parse(List.of(arguments), System.getenv());
       if (!options.printHelpIfAsked()) {
         run(options);
       }
     } catch (ParameterException e) {
       fail(2, e.getMessage() + "; --help lists the flags");
-    } catch (Prerequisites.Missing | IOException | KubernetesClientException e) {
+    } catch (StartupChecks.Missing | IOException | KubernetesClientException e) {
       fail(1, "cannot start: " + e.getMessage());
     } catch (OperatorException e) {
       LOG.error("the operator cannot start: {}", e.getMessage(), e);
@@ -78,19 +85,19 @@ public final class Main {
     System.setProperty("networkaddress.cache.ttl", NAME_SECONDS);
   }
 
-  private static void run(Options options) throws IOException, Prerequisites.Missing {
+  private static void run(OperatorOptions options) throws IOException, StartupChecks.Missing {
     org.slf4j.bridge.SLF4JBridgeHandler.removeHandlersForRootLogger();
     org.slf4j.bridge.SLF4JBridgeHandler.install();
     KubernetesClient client = client();
-    var prerequisites = new Prerequisites(client, options);
+    var prerequisites = new StartupChecks(client, options);
     prerequisites.check();
     boolean watchesNodes = prerequisites.mayWatchNodes();
     if (!watchesNodes) {
       LOG.info("no permission to watch Nodes: zones are unknown, and node failures are detected late");
     }
-    var leadership = new Leadership(client, options);
+    var leadership = new LeaderElection(client, options);
     var metrics = new OperatorMetrics(InstantSource.system());
-    var reconciler = new ClusterReconciler(client, new Stores(), options, watchesNodes, metrics);
+    var reconciler = new ClusterReconciler(client, new AdminClient(), options.reconcilerConfig(watchesNodes), metrics);
     Operator operator = operator(client, reconciler, leadership, options, metrics);
     var started = new AtomicBoolean();
     var health = new HealthServer(options, () -> !started.get() || isAlive(operator), started::get);
@@ -106,7 +113,7 @@ public final class Main {
   }
 
   /// A signal is how it is asked to end, so that is no failure.
-  private static void stop(Operator operator, Leadership leadership) {
+  private static void stop(Operator operator, LeaderElection leadership) {
     leadership.stop(operator);
     Runtime.getRuntime().halt(0);
   }
@@ -115,8 +122,8 @@ public final class Main {
   static Operator operator(
       KubernetesClient client,
       ClusterReconciler reconciler,
-      Leadership leadership,
-      Options options,
+      LeaderElection leadership,
+      OperatorOptions options,
       OperatorMetrics metrics) {
     var operator =
         new Operator(overrider -> configure(overrider.withMetrics(metrics), client, leadership));
@@ -127,11 +134,11 @@ public final class Main {
 
   private static KubernetesClient client() {
     Config config = new ConfigBuilder().withRequestRetryBackoffLimit(CLIENT_RETRIES).build();
-    return Clients.of(config);
+    return KubernetesClients.of(config);
   }
 
   private static void configure(
-      ConfigurationServiceOverrider overrider, KubernetesClient client, Leadership leadership) {
+      ConfigurationServiceOverrider overrider, KubernetesClient client, LeaderElection leadership) {
     leadership.configure(overrider);
     overrider
         .withKubernetesClient(client)
@@ -141,7 +148,7 @@ public final class Main {
         .withUseSSAToPatchPrimaryResource(false);
   }
 
-  private static void configure(ControllerConfigurationOverrider<?> overrider, Options options) {
+  private static void configure(ControllerConfigurationOverrider<?> overrider, OperatorOptions options) {
     overrider
         .withRateLimiter(new LinearRateLimiter(RATE_PERIOD, PASSES_PER_PERIOD))
         .withRetry(

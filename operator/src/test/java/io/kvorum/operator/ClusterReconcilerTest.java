@@ -1,5 +1,9 @@
 package io.kvorum.operator;
 
+import io.kvorum.operator.process.LeaderElection;
+import io.kvorum.operator.process.OperatorOptions;
+import io.kvorum.operator.reconcile.ClusterReconciler;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.StatusBuilder;
@@ -19,8 +23,8 @@ import io.kvorum.operator.metrics.OperatorMetrics;
 import io.kvorum.operator.plan.Naming;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.pods.ClusterObjects;
-import io.kvorum.operator.pods.Settings;
-import io.kvorum.operator.store.Stores;
+import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.store.AdminClient;
 import io.kvorum.testkit.Await;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -146,7 +150,7 @@ final class ClusterReconcilerTest {
   @Test
   void copyOfAVolume_isNoDataOfAnEarlierCluster() {
     var earlier =
-        new Settings(
+        new ClusterSettings(
             new Naming("demo", "default"),
             "earlier",
             Serialization.unmarshal("{}", StoreClusterSpec.class));
@@ -161,16 +165,16 @@ final class ClusterReconcilerTest {
 
   private void awaitStalled(String storage, String words, Consumer<KubernetesClient> before) {
     server.init();
-    try (var stores = new Stores();
+    try (var stores = new AdminClient();
         KubernetesClient client = server.createClient()) {
       client.getConfiguration().setRequestRetryBackoffLimit(0);
       client.getConfiguration().setOnlyHttpWatches(true);
       client.getConfiguration().setWatchReconnectInterval(200);
       before.accept(client);
-      Options options = Options.parse(List.of("--leader-elect=false"), Map.of());
-      var reconciler = new ClusterReconciler(client, stores, options, true, metrics);
+      OperatorOptions options = OperatorOptions.parse(List.of("--leader-elect=false"), Map.of());
+      var reconciler = new ClusterReconciler(client, stores, options.reconcilerConfig(true), metrics);
       Operator operator =
-          Main.operator(client, reconciler, new Leadership(client, options), options, metrics);
+          Main.operator(client, reconciler, new LeaderElection(client, options), options, metrics);
       operator.start();
       try {
         var cluster =

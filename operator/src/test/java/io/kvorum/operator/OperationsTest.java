@@ -1,5 +1,9 @@
 package io.kvorum.operator;
 
+import io.kvorum.operator.process.LeaderElection;
+import io.kvorum.operator.process.OperatorOptions;
+import io.kvorum.operator.reconcile.ClusterReconciler;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -13,9 +17,9 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreOperationStatus;
 import io.kvorum.operator.metrics.OperatorMetrics;
-import io.kvorum.operator.observe.OperationText;
-import io.kvorum.operator.plan.Request;
-import io.kvorum.operator.store.Stores;
+import io.kvorum.operator.observe.OperationMapper;
+import io.kvorum.operator.plan.OperationRequest;
+import io.kvorum.operator.store.AdminClient;
 import io.kvorum.testkit.Await;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -51,12 +55,12 @@ final class OperationsTest {
     var unknown = create("unknown", "clusterRef: {name: typo}, ttlSecondsAfterFinished: 3600");
     var brief = create("brief", "clusterRef: {name: demo}, ttlSecondsAfterFinished: 1");
 
-    try (var stores = new Stores()) {
-      Options options = Options.parse(List.of("--leader-elect=false"), Map.of());
+    try (var stores = new AdminClient()) {
+      OperatorOptions options = OperatorOptions.parse(List.of("--leader-elect=false"), Map.of());
       var metrics = new OperatorMetrics(InstantSource.system());
-      var reconciler = new ClusterReconciler(client, stores, options, true, metrics);
+      var reconciler = new ClusterReconciler(client, stores, options.reconcilerConfig(true), metrics);
       Operator operator =
-          Main.operator(client, reconciler, new Leadership(client, options), options, metrics);
+          Main.operator(client, reconciler, new LeaderElection(client, options), options, metrics);
       operator.start();
       try {
         Await.until("the brief one is deleted", BOUND, () -> brief.get() == null);
@@ -83,7 +87,7 @@ final class OperationsTest {
     Await.until(
         "it fails as " + reason,
         BOUND,
-        () -> OperationText.progress(operation.get()).phase() == Request.Phase.FAILED);
+        () -> OperationMapper.progress(operation.get()).phase() == OperationRequest.Phase.FAILED);
     StoreOperationStatus status = operation.get().getStatus();
     assertThat(status.completedAt()).isNotNull();
     assertThat(status.conditions())

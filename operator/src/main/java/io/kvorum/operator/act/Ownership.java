@@ -12,10 +12,10 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
-import io.kvorum.operator.observe.StatusText;
+import io.kvorum.operator.observe.StatusMapper;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Labels;
-import io.kvorum.operator.pods.Settings;
+import io.kvorum.operator.pods.ClusterSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -47,7 +47,7 @@ public final class Ownership {
   private static final PatchContext JSON_PATCH =
       new PatchContext.Builder()
           .withPatchType(PatchType.JSON)
-          .withFieldManager(Actor.FIELD_MANAGER)
+          .withFieldManager(StepExecutor.FIELD_MANAGER)
           .build();
 
   /// An operation of a JSON patch (RFC 6902).
@@ -64,21 +64,21 @@ public final class Ownership {
   /// Lets a cluster that is being deleted go, with its volumes or without, as the spec says by now.
   /// No volume gets an owner when the cluster's objects are to outlive it. It decides once: a cache
   /// may still show the cluster after it was let go.
-  public void letGo(Settings settings) {
+  public void finalizeDeletion(ClusterSettings settings) {
     StoreCluster there = cluster(settings);
     if (there == null || !there.hasFinalizer(Labels.FINALIZER)) {
       return;
     }
-    boolean go = !settings.keepsVolumesOfDeletedCluster() && takesItsObjectsAlong(settings, there);
+    boolean go = !settings.keepsVolumesOfDeletedCluster() && cascades(settings, there);
     volumes(settings)
         .filter(volume -> ClusterObjects.isOwned(settings, volume) != go)
         .forEach(volume -> claim(settings, volume, go));
-    letDeletionWait(settings, false);
+    setFinalizer(settings, false);
   }
 
   /// For a cluster that went at once, before it had the finalizer that its spec asked for.
   /// Kubernetes collects the volumes whose owner is gone.
-  public void sendAfter(Settings settings) {
+  public void collectVolumes(ClusterSettings settings) {
     if (!settings.keepsVolumesOfDeletedCluster()) {
       volumes(settings).forEach(volume -> claim(settings, volume, true));
     }
@@ -87,7 +87,7 @@ public final class Ownership {
   /// Whoever deletes a cluster and orphans its objects has Kubernetes take the owners away, under a
   /// finalizer for that time. After it they are there without an owner; after a deletion in the
   /// foreground they are gone.
-  private boolean takesItsObjectsAlong(Settings settings, StoreCluster there) {
+  private boolean cascades(ClusterSettings settings, StoreCluster there) {
     if (there.hasFinalizer(ORPHANS)) {
       return false;
     }
@@ -98,7 +98,7 @@ public final class Ownership {
         .allMatch(object -> ClusterObjects.isOwned(settings, object));
   }
 
-  private @Nullable StoreCluster cluster(Settings settings) {
+  private @Nullable StoreCluster cluster(ClusterSettings settings) {
     return client
         .resources(StoreCluster.class)
         .inNamespace(settings.naming().namespace())
@@ -107,18 +107,18 @@ public final class Ownership {
   }
 
   /// Marks one of the records and volumes that are not as they would be written now.
-  Outcome mark(Settings settings) {
+  StepOutcome mark(ClusterSettings settings) {
     Stream.concat(
             unlabelled(settings),
             volumes(settings).filter(volume -> !ClusterObjects.isMarked(settings, volume)))
         .findFirst()
         .ifPresent(object -> claim(settings, object));
-    return new Outcome.Made();
+    return new StepOutcome.Made();
   }
 
   /// The records and volumes whose labels somebody took off. A record is known by its owner, a
   /// volume by the UID in its record.
-  private Stream<HasMetadata> unlabelled(Settings settings) {
+  private Stream<HasMetadata> unlabelled(ClusterSettings settings) {
     return client
         .resources(StoreMember.class)
         .inNamespace(settings.naming().namespace())
@@ -138,26 +138,26 @@ public final class Ownership {
                 .withName(record.getMetadata().getName())
                 .get())
         .filter(
-            claim -> claim.getMetadata().getUid().equals(StatusText.record(record).volumeUid()));
+            claim -> claim.getMetadata().getUid().equals(StatusMapper.record(record).volumeUid()));
   }
 
-  private Stream<PersistentVolumeClaim> volumes(Settings settings) {
+  private Stream<PersistentVolumeClaim> volumes(ClusterSettings settings) {
     return objects(settings, PersistentVolumeClaim.class)
         .filter(volume -> Labels.areOf(settings, volume.getMetadata().getLabels()));
   }
 
   /// Takes over everything one earlier cluster left: the one whose members run, if there are any.
   /// Volumes of others stay as they are.
-  Outcome inherit(Settings settings) {
+  StepOutcome inherit(ClusterSettings settings) {
     Stream.of(StoreMember.class, PersistentVolumeClaim.class)
         .flatMap(type -> orphans(settings, type))
         .map(Labels::clusterOf)
         .findFirst()
         .ifPresent(earlier -> inherit(settings, earlier));
-    return new Outcome.Made();
+    return new StepOutcome.Made();
   }
 
-  private void inherit(Settings settings, String earlier) {
+  private void inherit(ClusterSettings settings, String earlier) {
     for (Class<? extends HasMetadata> type : TYPES) {
       orphans(settings, type)
           .filter(object -> Labels.clusterOf(object).equals(earlier))
@@ -165,11 +165,11 @@ public final class Ownership {
     }
   }
 
-  private <T extends HasMetadata> Stream<T> orphans(Settings settings, Class<T> type) {
+  private <T extends HasMetadata> Stream<T> orphans(ClusterSettings settings, Class<T> type) {
     return objects(settings, type).filter(object -> ClusterObjects.isOrphan(settings, object));
   }
 
-  private <T extends HasMetadata> Stream<T> objects(Settings settings, Class<T> type) {
+  private <T extends HasMetadata> Stream<T> objects(ClusterSettings settings, Class<T> type) {
     return client
         .resources(type)
         .inNamespace(settings.naming().namespace())
@@ -181,11 +181,11 @@ public final class Ownership {
   }
 
   /// Gives an object the labels and the owner that it has in a living cluster.
-  void claim(Settings settings, HasMetadata object) {
+  void claim(ClusterSettings settings, HasMetadata object) {
     claim(settings, object, !(object instanceof PersistentVolumeClaim));
   }
 
-  private void claim(Settings settings, HasMetadata object, boolean owned) {
+  private void claim(ClusterSettings settings, HasMetadata object, boolean owned) {
     var owners = new ArrayList<>(object.getMetadata().getOwnerReferences());
     owners.removeIf(owner -> settings.uid().equals(owner.getUid()));
     if (owned) {
@@ -208,7 +208,7 @@ public final class Ownership {
                 new Operation("add", "/metadata/ownerReferences", owners))));
   }
 
-  Outcome letDeletionWait(Settings settings, boolean waits) {
+  StepOutcome setFinalizer(ClusterSettings settings, boolean waits) {
     StoreCluster there = cluster(settings);
     if (there != null && there.hasFinalizer(Labels.FINALIZER) != waits) {
       Stream<String> others =
@@ -217,7 +217,7 @@ public final class Ownership {
       Stream<String> wanted = waits ? Stream.concat(others, Stream.of(Labels.FINALIZER)) : others;
       patch(there, List.of(new Operation("add", "/metadata/finalizers", wanted.toList())));
     }
-    return new Outcome.Made();
+    return new StepOutcome.Made();
   }
 
   /// Changes an object only as it was seen: who was slower gets a conflict.

@@ -20,9 +20,9 @@ final class Completion {
   private static final String NO_FILES = ":4";
 
   private final CommandLine root;
-  private final Api api;
+  private final PluginClient api;
 
-  Completion(CommandLine root, Api api) {
+  Completion(CommandLine root, PluginClient api) {
     this.root = root;
     this.api = api;
   }
@@ -46,7 +46,7 @@ final class Completion {
             : begun.startsWith("-") ? "FLAG" : positional(command);
     try {
       candidates(command, wanted).filter(word -> word.startsWith(begun)).forEach(out::println);
-    } catch (Failure | KubernetesClientException _) {
+    } catch (PluginException | KubernetesClientException _) {
       // The shell has no place for an error; the command will tell it.
     }
     out.println(wanted.equals("FILE") ? OFFER_FILES : NO_FILES);
@@ -65,7 +65,7 @@ final class Completion {
       case "COMMAND" -> command.subcommands().keySet().stream();
       case "FLAG" -> command.options().stream().map(OptionSpec::longestName);
       case "json|yaml" -> Stream.of("json", "yaml");
-      case "CLUSTER" -> api.clusters(null, false).stream().map(Api::name);
+      case "CLUSTER" -> api.clusters(null, false).stream().map(PluginClient::name);
       case "MEMBER" ->
           api.clusters(null, false).stream()
               .flatMap(cluster -> StatusView.members(cluster.getStatus()).stream())

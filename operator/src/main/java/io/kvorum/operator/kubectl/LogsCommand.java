@@ -64,10 +64,10 @@ final class LogsCommand implements Callable<Integer> {
       description = "Number of recent lines per member, or -1 for all. Default: ${DEFAULT-VALUE}.")
   int tail = 100;
 
-  private final Api api;
+  private final PluginClient api;
   private final PrintWriter out;
 
-  LogsCommand(Api api, PrintWriter out) {
+  LogsCommand(PluginClient api, PrintWriter out) {
     this.api = api;
     this.out = out;
   }
@@ -75,7 +75,7 @@ final class LogsCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     if (follow && previous) {
-      throw new Failure("--follow and --previous cannot be used together");
+      throw new PluginException("--follow and --previous cannot be used together");
     }
     StoreCluster cluster = api.cluster(name);
     if (follow) {
@@ -90,7 +90,7 @@ final class LogsCommand implements Callable<Integer> {
   private void print(StoreCluster cluster) {
     List<Pod> pods = api.objects(Pod.class, cluster);
     if (pods.isEmpty()) {
-      throw new Failure("StoreCluster %s has no Pods".formatted(Api.name(cluster)));
+      throw new PluginException("StoreCluster %s has no Pods".formatted(PluginClient.name(cluster)));
     }
     var lines = new ArrayList<Line>();
     var missing = new ArrayList<String>();
@@ -98,11 +98,11 @@ final class LogsCommand implements Callable<Integer> {
       try {
         lines.addAll(lines(pod, log(pod, tail).getLog()));
       } catch (KubernetesClientException e) {
-        missing.add("cannot read the log of %s: %s".formatted(Api.name(pod), api.explain(e)));
+        missing.add("cannot read the log of %s: %s".formatted(PluginClient.name(pod), api.explain(e)));
       }
     }
     if (missing.size() == pods.size()) {
-      throw new Failure(missing.getFirst());
+      throw new PluginException(missing.getFirst());
     }
     lines.sort(Comparator.comparing(Line::time));
     lines.forEach(line -> out.println(line.text()));
@@ -116,7 +116,7 @@ final class LogsCommand implements Callable<Integer> {
     for (String text : log.lines().toList()) {
       Matcher stamp = TIME.matcher(text);
       time = stamp.find() ? Instant.parse(stamp.group(1)) : time;
-      lines.add(new Line(time, Api.name(pod) + " " + text));
+      lines.add(new Line(time, PluginClient.name(pod) + " " + text));
     }
     return lines;
   }
@@ -127,10 +127,10 @@ final class LogsCommand implements Callable<Integer> {
       for (Pod pod : api.objects(Pod.class, cluster)) {
         if (run(pod).filter(followed::add).isPresent()) {
           Loggable log = log(pod, lines);
-          Thread.ofVirtual().start(() -> copy(Api.name(pod), log));
+          Thread.ofVirtual().start(() -> copy(PluginClient.name(pod), log));
         }
       }
-      Pause.betweenLooks();
+      Polling.pause();
     }
   }
 
@@ -161,7 +161,7 @@ final class LogsCommand implements Callable<Integer> {
         api.client()
             .pods()
             .inNamespace(pod.getMetadata().getNamespace())
-            .withName(Api.name(pod))
+            .withName(PluginClient.name(pod))
             .inContainer(PodTemplate.CONTAINER);
     TimeTailPrettyLoggable run = previous ? container.terminated() : container;
     // Else the library waits for a Pod that is not ready, whose log is wanted most.

@@ -53,7 +53,7 @@ public final class Main {
   }
 
   static int run(List<String> arguments, PrintWriter out, PrintWriter err) {
-    try (var api = new Api()) {
+    try (var api = new PluginClient()) {
       CommandLine line = commandLine(api, out).setOut(out).setErr(err);
       if (!arguments.isEmpty() && arguments.getFirst().equals(Completion.COMMAND)) {
         new Completion(line, api).complete(arguments.subList(1, arguments.size()), out);
@@ -66,7 +66,7 @@ public final class Main {
     }
   }
 
-  private static CommandLine commandLine(Api api, PrintWriter out) {
+  private static CommandLine commandLine(PluginClient api, PrintWriter out) {
     var line =
         new CommandLine(new Main())
             .addMixin("api", api)

@@ -35,16 +35,16 @@ record Manifest(ObjectNode object) {
               .map(each -> new Manifest((ObjectNode) each))
               .toList();
       if (found.isEmpty()) {
-        throw new Failure(file + " contains no StoreCluster");
+        throw new PluginException(file + " contains no StoreCluster");
       }
       if (found.stream().anyMatch(each -> each.name().isEmpty())) {
-        throw new Failure(file + " contains a StoreCluster without metadata.name");
+        throw new PluginException(file + " contains a StoreCluster without metadata.name");
       }
       return found;
     } catch (NoSuchFileException e) {
-      throw new Failure("there is no file " + file, e);
+      throw new PluginException("there is no file " + file, e);
     } catch (IOException e) {
-      throw new Failure("cannot read %s: %s".formatted(file, e.getMessage()), e);
+      throw new PluginException("cannot read %s: %s".formatted(file, e.getMessage()), e);
     }
   }
 

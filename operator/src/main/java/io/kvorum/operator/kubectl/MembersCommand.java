@@ -20,13 +20,13 @@ final class MembersCommand implements Runnable {
   /// A member, and where it belongs.
   record Item(String namespace, String cluster, @JsonUnwrapped MemberStatus member) {}
 
-  @Mixin private final Selection selection = new Selection();
-  @Mixin private final Output output = new Output();
+  @Mixin private final ClusterSelection selection = new ClusterSelection();
+  @Mixin private final OutputOption output = new OutputOption();
 
-  private final Api api;
+  private final PluginClient api;
   private final PrintWriter out;
 
-  MembersCommand(Api api, PrintWriter out) {
+  MembersCommand(PluginClient api, PrintWriter out) {
     this.api = api;
     this.out = out;
   }
@@ -36,14 +36,14 @@ final class MembersCommand implements Runnable {
     var items = new ArrayList<Item>();
     for (StoreCluster cluster : selection.clusters(api)) {
       for (MemberStatus member : StatusView.members(cluster.getStatus())) {
-        items.add(new Item(cluster.getMetadata().getNamespace(), Api.name(cluster), member));
+        items.add(new Item(cluster.getMetadata().getNamespace(), PluginClient.name(cluster), member));
       }
     }
     var rows = new ArrayList<List<String>>();
     rows.add(List.of("NAMESPACE", "MEMBER", "ID", "ROLE", "HEALTH", "NODE", "VERSION", "SIZE"));
     items.forEach(item -> rows.add(row(item)));
     rows.replaceAll(row -> row.subList(selection.allNamespaces ? 0 : 1, row.size()));
-    output.print(out, Map.of("items", items), Output.table(rows));
+    output.print(out, Map.of("items", items), OutputOption.table(rows));
   }
 
   private static List<String> row(Item item) {

@@ -5,8 +5,8 @@ import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreOperationSpec;
-import io.kvorum.operator.observe.OperationText;
-import io.kvorum.operator.plan.Request;
+import io.kvorum.operator.observe.OperationMapper;
+import io.kvorum.operator.plan.OperationRequest;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,7 +28,7 @@ abstract class OperationCommand implements Callable<Integer> {
   /// Long enough to look up the next day what happened.
   private static final int TTL_SECONDS = 24 * 60 * 60;
 
-  @Mixin private final Output output = new Output();
+  @Mixin private final OutputOption output = new OutputOption();
 
   @Option(
       names = "--wait",
@@ -45,10 +45,10 @@ abstract class OperationCommand implements Callable<Integer> {
       description = "How long to wait, such as 90s or 1h. Default: 15m.")
   Duration timeout = Duration.ofMinutes(15);
 
-  final Api api;
+  final PluginClient api;
   private final PrintWriter out;
 
-  OperationCommand(Api api, PrintWriter out) {
+  OperationCommand(PluginClient api, PrintWriter out) {
     this.api = api;
     this.out = out;
   }
@@ -71,7 +71,7 @@ abstract class OperationCommand implements Callable<Integer> {
         description = "Member that should become the leader. Default: the newest healthy follower.")
     @Nullable String to;
 
-    MoveLeader(Api api, PrintWriter out) {
+    MoveLeader(PluginClient api, PrintWriter out) {
       super(api, out);
     }
 
@@ -82,7 +82,7 @@ abstract class OperationCommand implements Callable<Integer> {
           "move-leader",
           new StoreOperationSpec(
               reference(api.cluster(name), to),
-              Request.Type.MOVE_LEADER.text(),
+              OperationRequest.Type.MOVE_LEADER.text(),
               new StoreOperationSpec.MoveLeader(to),
               null,
               TTL_SECONDS));
@@ -101,7 +101,7 @@ abstract class OperationCommand implements Callable<Integer> {
     @Parameters(paramLabel = "MEMBER", description = "Name of the member, such as demo-2.")
     String member = "";
 
-    Replace(Api api, PrintWriter out) {
+    Replace(PluginClient api, PrintWriter out) {
       super(api, out);
     }
 
@@ -111,7 +111,7 @@ abstract class OperationCommand implements Callable<Integer> {
           "replace",
           new StoreOperationSpec(
               reference(api.cluster(clusterOf(member)), member),
-              Request.Type.REPLACE_MEMBER.text(),
+              OperationRequest.Type.REPLACE_MEMBER.text(),
               null,
               new StoreOperationSpec.ReplaceMember(member),
               TTL_SECONDS));
@@ -132,7 +132,7 @@ abstract class OperationCommand implements Callable<Integer> {
 
   static String clusterOf(String member) {
     if (!member.matches(".+-[0-9]+")) {
-      throw new Failure(member + " is not the name of a member; kubectl kvorum members lists them");
+      throw new PluginException(member + " is not the name of a member; kubectl kvorum members lists them");
     }
     return member.substring(0, member.lastIndexOf('-'));
   }
@@ -145,14 +145,14 @@ abstract class OperationCommand implements Callable<Integer> {
             .map(StatusView::cell)
             .toList();
     if (member != null && !members.contains(member)) {
-      throw new Failure(
+      throw new PluginException(
           "StoreCluster %s has no member %s%s"
               .formatted(
-                  Api.name(cluster),
+                  PluginClient.name(cluster),
                   member,
                   members.isEmpty() ? "" : "; its members are " + String.join(", ", members)));
     }
-    return new StoreOperationSpec.ClusterRef(Api.name(cluster));
+    return new StoreOperationSpec.ClusterRef(PluginClient.name(cluster));
   }
 
   int ask(String verb, StoreOperationSpec spec) throws InterruptedException {
@@ -160,44 +160,44 @@ abstract class OperationCommand implements Callable<Integer> {
     wanted.setSpec(spec);
     wanted.setMetadata(
         new ObjectMetaBuilder()
-            .withGenerateName(OperationText.cluster(wanted) + "-" + verb + "-")
+            .withGenerateName(OperationMapper.cluster(wanted) + "-" + verb + "-")
             .withNamespace(api.namespace())
             .build());
     StoreOperation operation = api.client().resource(wanted).create();
-    say("storeoperation.kvorum.io/%s created".formatted(Api.name(operation)));
+    say("storeoperation.kvorum.io/%s created".formatted(PluginClient.name(operation)));
     if (waitForEnd) {
       operation = follow(operation);
     }
     output.print(out, operation, "");
-    Request.Progress end = OperationText.progress(operation);
-    if (end.phase() == Request.Phase.FAILED) {
-      throw new Failure(
-          "StoreOperation %s failed: %s".formatted(Api.name(operation), end.message()));
+    OperationRequest.Progress end = OperationMapper.progress(operation);
+    if (end.phase() == OperationRequest.Phase.FAILED) {
+      throw new PluginException(
+          "StoreOperation %s failed: %s".formatted(PluginClient.name(operation), end.message()));
     }
     return 0;
   }
 
   private StoreOperation follow(StoreOperation created) throws InterruptedException {
     Instant limit = Instant.now().plus(timeout);
-    Request.Progress shown = Request.Progress.NONE;
+    OperationRequest.Progress shown = OperationRequest.Progress.NONE;
     while (Instant.now().isBefore(limit)) {
       StoreOperation operation = api.client().resource(created).get();
       if (operation == null) {
-        throw new Failure("StoreOperation %s was deleted".formatted(Api.name(created)));
+        throw new PluginException("StoreOperation %s was deleted".formatted(PluginClient.name(created)));
       }
-      Request.Progress progress = OperationText.progress(operation);
-      if (!progress.equals(shown) && progress.phase() != Request.Phase.FAILED) {
+      OperationRequest.Progress progress = OperationMapper.progress(operation);
+      if (!progress.equals(shown) && progress.phase() != OperationRequest.Phase.FAILED) {
         say(progress.phase().text() + ": " + progress.message());
         shown = progress;
       }
       if (progress.phase().isFinal()) {
         return operation;
       }
-      Pause.betweenLooks();
+      Polling.pause();
     }
-    throw new Failure(
+    throw new PluginException(
         ("timed out waiting for StoreOperation %s, which is still in progress; check" + " it with kubectl kvorum status, or cancel it with kubectl delete kvo %1$s")
-            .formatted(Api.name(created)));
+            .formatted(PluginClient.name(created)));
   }
 
   private void say(String line) {

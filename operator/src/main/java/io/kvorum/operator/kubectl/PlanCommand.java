@@ -3,11 +3,11 @@ package io.kvorum.operator.kubectl;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.plan.Forecast;
-import io.kvorum.operator.plan.Observed;
-import io.kvorum.operator.plan.Reading;
+import io.kvorum.operator.plan.ObservedState;
+import io.kvorum.operator.plan.ReadResult;
 import io.kvorum.operator.plan.VolumeState;
 import io.kvorum.operator.pods.Plane;
-import io.kvorum.operator.pods.Settings;
+import io.kvorum.operator.pods.ClusterSettings;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,12 +38,12 @@ final class PlanCommand implements Callable<Integer> {
       description = "File with the edited StoreCluster, or - for standard input. Other objects are ignored.")
   String file = "";
 
-  @Mixin private final Output output = new Output();
+  @Mixin private final OutputOption output = new OutputOption();
 
-  private final Api api;
+  private final PluginClient api;
   private final PrintWriter out;
 
-  PlanCommand(Api api, PrintWriter out) {
+  PlanCommand(PluginClient api, PrintWriter out) {
     this.api = api;
     this.out = out;
   }
@@ -61,7 +61,7 @@ final class PlanCommand implements Callable<Integer> {
   private PlanView plan(Manifest manifest) {
     String namespace = manifest.namespace().orElseGet(api::namespace);
     if (api.namespace != null && !api.namespace.equals(namespace)) {
-      throw new Failure(
+      throw new PluginException(
           "%s specifies namespace %s, but -n specifies %s".formatted(file, namespace, api.namespace));
     }
     StoreCluster live =
@@ -71,12 +71,12 @@ final class PlanCommand implements Callable<Integer> {
             .withName(manifest.name())
             .get();
     if (live != null && live.isMarkedForDeletion()) {
-      throw new Failure("StoreCluster %s is being deleted".formatted(manifest.name()));
+      throw new PluginException("StoreCluster %s is being deleted".formatted(manifest.name()));
     }
     StoreCluster edited = manifest.dryRun(api.client(), namespace, live);
-    var snapshot = new Snapshot(api, Objects.requireNonNullElse(live, edited));
-    Settings settings = snapshot.settings(edited);
-    Observed observed = snapshot.observe(edited);
+    var snapshot = new ApiSnapshot(api, Objects.requireNonNullElse(live, edited));
+    ClusterSettings settings = snapshot.settings(edited);
+    ObservedState observed = snapshot.observe(edited);
     var notes = new ArrayList<>(snapshot.notes());
     if (live != null) {
       notes.addAll(notes(live.getStatus(), snapshot.settings(live), settings, observed));
@@ -86,14 +86,14 @@ final class PlanCommand implements Callable<Integer> {
 
   /// Where the operator may do more or less than the plan says.
   private static List<String> notes(
-      @Nullable StoreClusterStatus status, Settings stored, Settings edited, Observed observed) {
+      @Nullable StoreClusterStatus status, ClusterSettings stored, ClusterSettings edited, ObservedState observed) {
     var notes = new ArrayList<String>();
     if (Stream.of(Plane.values()).anyMatch(p -> !Objects.equals(stored.tls(p), edited.tls(p)))) {
       notes.add("Certificates are rotated first. The plan omits those steps because it does" + " not read Secrets.");
     }
     if (observed.members().stream()
         .anyMatch(member ->
-            member.volume() instanceof Reading.Known<VolumeState>(VolumeState.Present claim)
+            member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present claim)
                 && claim.bytes() > edited.desired().volumeBytes())) {
       notes.add("Volumes cannot shrink. They will stay larger than spec.storage.size.");
     }

@@ -4,11 +4,11 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.crds.StoreCluster;
-import io.kvorum.operator.act.Events;
-import io.kvorum.operator.plan.Copies;
+import io.kvorum.operator.act.EventRecorder;
+import io.kvorum.operator.plan.DataSafety;
 import io.kvorum.operator.plan.Forecast;
-import io.kvorum.operator.plan.Member;
-import io.kvorum.operator.plan.Observed;
+import io.kvorum.operator.plan.ObservedMember;
+import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.Step;
 import java.time.Duration;
@@ -47,24 +47,24 @@ public record PlanView(
   public static PlanView of(
       @Nullable StoreCluster live,
       StoreCluster edited,
-      Observed observed,
+      ObservedState observed,
       Forecast forecast,
       List<String> notes) {
     List<Row> rows =
         forecast.entries().stream()
-            .map(entry -> row(Api.name(edited), observed, entry))
+            .map(entry -> row(PluginClient.name(edited), observed, entry))
             .filter(row -> !row.action().isEmpty())
             .toList();
     return new PlanView(
         edited.getMetadata().getNamespace(),
-        Api.name(edited),
+        PluginClient.name(edited),
         outcome(forecast.end()),
         summary(forecast, rows.size()),
         live == null ? List.of("a new StoreCluster") : changes(live, edited),
         rows,
         members(observed, member -> isRestarted(member, rows)),
         members(observed, member -> losesVolume(member, rows)),
-        observed.latches().bootstrapped()
+        observed.clusterRecord().bootstrapped()
             ? rows.stream()
                 .map(Row::mayFail)
                 .filter(Objects::nonNull)
@@ -74,7 +74,7 @@ public record PlanView(
         notes);
   }
 
-  private static Row row(String cluster, Observed observed, Forecast.Entry entry) {
+  private static Row row(String cluster, ObservedState observed, Forecast.Entry entry) {
     Step step = entry.step();
     Integer mayFail = entry.mayFail().isPresent() ? entry.mayFail().getAsInt() : null;
     if (step instanceof Step.ApplySupport support) {
@@ -122,21 +122,21 @@ public record PlanView(
     };
   }
 
-  private static List<String> members(Observed observed, Predicate<Member> which) {
-    return observed.members().stream().filter(which).map(Member::name).toList();
+  private static List<String> members(ObservedState observed, Predicate<ObservedMember> which) {
+    return observed.members().stream().filter(which).map(ObservedMember::name).toList();
   }
 
-  private static boolean isRestarted(Member member, List<Row> rows) {
+  private static boolean isRestarted(ObservedMember member, List<Row> rows) {
     return member.pod() instanceof PodState.Present && has(rows, "CreatePod", member);
   }
 
   /// A claim that is deleted already goes with the member's Pod.
-  private static boolean losesVolume(Member member, List<Row> rows) {
+  private static boolean losesVolume(ObservedMember member, List<Row> rows) {
     return has(rows, "DeleteVolume", member)
-        || (Copies.isDoomed(member) && has(rows, "DeletePod", member));
+        || (DataSafety.losesVolumeWithPod(member) && has(rows, "DeletePod", member));
   }
 
-  private static boolean has(List<Row> rows, String action, Member member) {
+  private static boolean has(List<Row> rows, String action, ObservedMember member) {
     return rows.stream()
         .anyMatch(row -> row.action().equals(action) && row.target().equals(member.name()));
   }
@@ -175,7 +175,7 @@ public record PlanView(
         String spare = mayFail == null ? "-" : mayFail < 0 ? "down" : mayFail.toString();
         rows.add(List.of("" + rows.size(), step.action(), step.target(), spare, step.why()));
       }
-      text.append('\n').append(Output.table(rows)).append('\n');
+      text.append('\n').append(OutputOption.table(rows)).append('\n');
       text.append("Restarted: ").append(names(restarted)).append('\n');
       text.append("Volumes deleted: ").append(names(volumesDeleted)).append('\n');
     }

@@ -14,7 +14,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.TailPrettyLoggable;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
-import io.kvorum.operator.observe.OperationText;
+import io.kvorum.operator.observe.OperationMapper;
 import io.kvorum.operator.plan.Naming;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -62,13 +62,13 @@ final class ReportCommand implements Runnable {
       description = "File to create. Default: kvorum-CLUSTER-TIME.zip.")
   @Nullable Path file;
 
-  private final Api api;
+  private final PluginClient api;
   private final PrintWriter out;
   private final Redaction redaction = new Redaction();
   private final Map<String, String> files = new TreeMap<>();
   private final List<String> missing = new ArrayList<>();
 
-  ReportCommand(Api api, PrintWriter out) {
+  ReportCommand(PluginClient api, PrintWriter out) {
     this.api = api;
     this.out = out;
   }
@@ -79,7 +79,7 @@ final class ReportCommand implements Runnable {
     Instant now = Instant.now();
     collect(cluster, now);
     String time = DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").format(now.atZone(ZoneOffset.UTC));
-    Path zip = file != null ? file : Path.of("kvorum-%s-%s.zip".formatted(Api.name(cluster), time));
+    Path zip = file != null ? file : Path.of("kvorum-%s-%s.zip".formatted(PluginClient.name(cluster), time));
     write(zip);
     out.printf("%s contains %d files. Review them before you share it.%n", zip, files.size());
     if (!missing.isEmpty()) {
@@ -90,7 +90,7 @@ final class ReportCommand implements Runnable {
   private void collect(StoreCluster cluster, Instant now) {
     addObjects("storecluster", () -> List.of(cluster));
     var operations = addObjects("storeoperations", () -> api.operations(cluster));
-    files.put("status.txt", StatusView.of(cluster, OperationText.requests(operations)).text(now));
+    files.put("status.txt", StatusView.of(cluster, OperationMapper.requests(operations)).text(now));
     for (Class<? extends HasMetadata> type :
         List.of(
             StoreMember.class,
@@ -115,7 +115,7 @@ final class ReportCommand implements Runnable {
 
   /// Those of the cluster, and of Pods and claims of its members, also of members that have left.
   private List<Event> events(StoreCluster cluster) {
-    var naming = new Naming(Api.name(cluster), api.namespace());
+    var naming = new Naming(PluginClient.name(cluster), api.namespace());
     return api.client().v1().events().inNamespace(naming.namespace()).list().getItems().stream()
         .filter(event -> {
           String about = String.valueOf(event.getInvolvedObject().getName());
@@ -159,9 +159,9 @@ final class ReportCommand implements Runnable {
           api.client()
               .pods()
               .inNamespace(pod.getMetadata().getNamespace())
-              .withName(Api.name(pod))
+              .withName(PluginClient.name(pod))
               .inContainer(status.getName());
-      String path = "%s/%s/%s".formatted(folder, Api.name(pod), status.getName());
+      String path = "%s/%s/%s".formatted(folder, PluginClient.name(pod), status.getName());
       add(path + ".log", () -> tail(container));
       if (status.getRestartCount() > 0) {
         add(path + ".previous.log", () -> tail(container.terminated()));
@@ -190,9 +190,9 @@ final class ReportCommand implements Runnable {
         archive.write(redaction.scrub(each.getValue()).getBytes(StandardCharsets.UTF_8));
       }
     } catch (FileAlreadyExistsException e) {
-      throw new Failure(zip + " already exists; choose another name with --file", e);
+      throw new PluginException(zip + " already exists; choose another name with --file", e);
     } catch (IOException e) {
-      throw new Failure("cannot write %s: %s".formatted(zip, e), e);
+      throw new PluginException("cannot write %s: %s".formatted(zip, e), e);
     }
   }
 }

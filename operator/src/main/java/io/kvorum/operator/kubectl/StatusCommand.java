@@ -1,6 +1,6 @@
 package io.kvorum.operator.kubectl;
 
-import io.kvorum.operator.observe.OperationText;
+import io.kvorum.operator.observe.OperationMapper;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.util.List;
@@ -20,18 +20,18 @@ import picocli.CommandLine.Option;
     })
 final class StatusCommand implements Callable<Integer> {
 
-  @Mixin private final Selection selection = new Selection();
-  @Mixin private final Output output = new Output();
+  @Mixin private final ClusterSelection selection = new ClusterSelection();
+  @Mixin private final OutputOption output = new OutputOption();
 
   @Option(
       names = {"-w", "--watch"},
       description = "Watch for changes and print the status after each one.")
   boolean watch;
 
-  private final Api api;
+  private final PluginClient api;
   private final PrintWriter out;
 
-  StatusCommand(Api api, PrintWriter out) {
+  StatusCommand(PluginClient api, PrintWriter out) {
     this.api = api;
     this.out = out;
   }
@@ -41,7 +41,7 @@ final class StatusCommand implements Callable<Integer> {
     List<StatusView> shown = look();
     print(shown, "");
     while (watch && !out.checkError()) {
-      Pause.betweenLooks();
+      Polling.pause();
       List<StatusView> views = look();
       if (!views.equals(shown)) {
         print(views, "\n");
@@ -53,7 +53,7 @@ final class StatusCommand implements Callable<Integer> {
 
   private List<StatusView> look() {
     return selection.clusters(api).stream()
-        .map(each -> StatusView.of(each, OperationText.requests(api.visibleOperations(each))))
+        .map(each -> StatusView.of(each, OperationMapper.requests(api.visibleOperations(each))))
         .toList();
   }
 

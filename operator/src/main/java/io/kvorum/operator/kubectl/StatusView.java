@@ -4,7 +4,7 @@ import io.fabric8.kubernetes.api.model.Condition;
 import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
-import io.kvorum.operator.plan.Request;
+import io.kvorum.operator.plan.OperationRequest;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -31,12 +31,12 @@ public record StatusView(
   static final String OPERATOR_LABELS =
       "app.kubernetes.io/name=kvorum,app.kubernetes.io/component=operator";
 
-  public static StatusView of(StoreCluster cluster, List<Request> operations) {
+  public static StatusView of(StoreCluster cluster, List<OperationRequest> operations) {
     StoreClusterStatus status =
         Objects.requireNonNullElse(cluster.getStatus(), StoreClusterStatus.EMPTY);
     return new StatusView(
         cluster.getMetadata().getNamespace(),
-        Api.name(cluster),
+        PluginClient.name(cluster),
         Objects.requireNonNullElse(status.verdict(), "Unknown"),
         summary(status),
         next(cluster, status),
@@ -95,7 +95,7 @@ public record StatusView(
       case "Hibernated" ->
           "to start it, run kubectl scale kvc/%s --replicas=%d%s"
               .formatted(
-                  Api.name(cluster), Math.max(1, members(status).size()), inNamespace(cluster));
+                  PluginClient.name(cluster), Math.max(1, members(status).size()), inNamespace(cluster));
       case "Down" ->
           stall.equals("DataLost")
               ? "restore a backup; do not delete the remaining volumes"
@@ -120,7 +120,7 @@ public record StatusView(
     return " -n " + cluster.getMetadata().getNamespace();
   }
 
-  private static List<String> details(StoreClusterStatus status, List<Request> operations) {
+  private static List<String> details(StoreClusterStatus status, List<OperationRequest> operations) {
     Optional<Condition> trouble =
         holds(status, "Stalled", "True").or(() -> holds(status, "Degraded", "True"));
     Optional<Condition> work =
@@ -143,8 +143,8 @@ public record StatusView(
         .toList();
   }
 
-  private static String line(Request operation) {
-    Request.Progress progress = operation.progress();
+  private static String line(OperationRequest operation) {
+    OperationRequest.Progress progress = operation.progress();
     return "StoreOperation %s is %s%s"
         .formatted(
             operation.name(),
@@ -181,7 +181,7 @@ public record StatusView(
                 cell(member.dbSize()),
                 Objects.requireNonNullElse(member.message(), "")));
       }
-      text.append('\n').append(Output.table(rows));
+      text.append('\n').append(OutputOption.table(rows));
     }
     return text.toString();
   }

@@ -2,10 +2,10 @@ package io.kvorum.operator.metrics;
 
 import io.fabric8.kubernetes.api.model.Condition;
 import io.kvorum.crds.StoreClusterStatus;
-import io.kvorum.operator.observe.Sight;
-import io.kvorum.operator.plan.Desired;
-import io.kvorum.operator.plan.Health;
-import io.kvorum.operator.plan.Member;
+import io.kvorum.operator.observe.ClusterView;
+import io.kvorum.operator.plan.DesiredState;
+import io.kvorum.operator.plan.MemberHealth;
+import io.kvorum.operator.plan.ObservedMember;
 import io.kvorum.operator.pods.Plane;
 import java.time.Instant;
 import java.util.List;
@@ -28,20 +28,20 @@ public record ClusterFigures(
   /// The reasons of `Available` while nobody can count on the cluster.
   private static final Set<String> NOT_IN_SERVICE = Set.of("Forming", "Hibernated");
 
-  public static ClusterFigures of(Desired desired, Sight sight, StoreClusterStatus status) {
+  public static ClusterFigures of(DesiredState desired, ClusterView view, StoreClusterStatus status) {
     long zones =
-        sight.observed().members().stream()
+        view.observed().members().stream()
             .filter(ClusterFigures::isReadyVoter)
-            .map(Member::zone)
+            .map(ObservedMember::zone)
             .filter(zone -> !zone.isEmpty())
             .distinct()
             .count();
     return new ClusterFigures(
-        status, desired.replicas(), desired.paused(), zones, sight.encryption().expiries());
+        status, desired.replicas(), desired.paused(), zones, view.encryption().expiries());
   }
 
-  private static boolean isReadyVoter(Member member) {
-    return member.seesLeader() && member.health() instanceof Health.Up up && !up.learner();
+  private static boolean isReadyVoter(ObservedMember member) {
+    return member.seesLeader() && member.health() instanceof MemberHealth.Up up && !up.learner();
   }
 
   ClusterFigures with(StoreClusterStatus newer) {

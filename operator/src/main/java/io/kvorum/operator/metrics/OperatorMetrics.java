@@ -8,8 +8,8 @@ import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.kvorum.crds.OperationStatus;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
-import io.kvorum.operator.act.Outcome;
-import io.kvorum.operator.plan.Latches;
+import io.kvorum.operator.act.StepOutcome;
+import io.kvorum.operator.plan.ClusterRecord;
 import io.kvorum.operator.plan.Step;
 import io.prometheus.metrics.config.EscapingScheme;
 import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
@@ -42,10 +42,10 @@ public final class OperatorMetrics implements Metrics {
 
   /// The steps that write nothing but the cluster's status.
   private static final Set<Class<?>> NO_WRITES =
-      Set.of(Step.Wait.class, Step.Done.class, Step.SaveLatches.class);
+      Set.of(Step.Wait.class, Step.Done.class, Step.SaveClusterRecord.class);
 
-  private static final List<Class<? extends Outcome>> REFUSALS =
-      List.of(Outcome.Refused.class, Outcome.Conflict.class, Outcome.NotMade.class);
+  private static final List<Class<? extends StepOutcome>> REFUSALS =
+      List.of(StepOutcome.Refused.class, StepOutcome.Conflict.class, StepOutcome.NotMade.class);
 
   private final PrometheusRegistry registry = new PrometheusRegistry();
   private final Map<ResourceID, ClusterFigures> clusters = new ConcurrentHashMap<>();
@@ -135,7 +135,7 @@ public final class OperatorMetrics implements Metrics {
   }
 
   /// A reconciliation has looked at the cluster and taken a step.
-  public void reconciled(ResourceID id, ClusterFigures figures, Step step, Outcome outcome) {
+  public void reconciled(ResourceID id, ClusterFigures figures, Step step, StepOutcome outcome) {
     ClusterFigures before = clusters.put(id, figures);
     OperationStatus operation = figures.status().operation();
     if (before == null) {
@@ -144,7 +144,7 @@ public final class OperatorMetrics implements Metrics {
         && !Objects.equals(operation.id(), before.status().lastOperationID())) {
       operations.labelValues(ClusterLabels.values(id, String.valueOf(operation.kind()))).inc();
     }
-    if (outcome instanceof Outcome.Made) {
+    if (outcome instanceof StepOutcome.Made) {
       steps.labelValues(ClusterLabels.values(id, step.getClass().getSimpleName())).inc();
     } else if (REFUSALS.contains(outcome.getClass())) {
       refusals.labelValues(ClusterLabels.values(id, outcome.getClass().getSimpleName())).inc();
@@ -153,7 +153,7 @@ public final class OperatorMetrics implements Metrics {
 
   /// Prometheus sees no increase in a series that first appears with the value 1.
   private void countFromZero(ResourceID id) {
-    Stream.of(Latches.Kind.values())
+    Stream.of(ClusterRecord.Kind.values())
         .forEach(kind -> operations.initLabelValues(ClusterLabels.values(id, kind.text())));
     Stream.of(Step.class.getPermittedSubclasses())
         .filter(step -> !NO_WRITES.contains(step))

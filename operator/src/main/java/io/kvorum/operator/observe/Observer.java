@@ -13,23 +13,23 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreMember;
-import io.kvorum.operator.plan.Health;
-import io.kvorum.operator.plan.Latches;
-import io.kvorum.operator.plan.Member;
+import io.kvorum.operator.plan.MemberHealth;
+import io.kvorum.operator.plan.ClusterRecord;
+import io.kvorum.operator.plan.ObservedMember;
 import io.kvorum.operator.plan.Naming;
-import io.kvorum.operator.plan.Observed;
-import io.kvorum.operator.plan.Observed.BootstrapState;
+import io.kvorum.operator.plan.ObservedState;
+import io.kvorum.operator.plan.ObservedState.BootstrapState;
 import io.kvorum.operator.plan.PodState;
-import io.kvorum.operator.plan.Reading;
+import io.kvorum.operator.plan.ReadResult;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Labels;
-import io.kvorum.operator.pods.Settings;
+import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.store.StatusReply;
-import io.kvorum.operator.store.Stores.StatusOutcome;
-import io.kvorum.operator.tls.Encryption;
+import io.kvorum.operator.store.AdminClient.StatusOutcome;
+import io.kvorum.operator.tls.TlsState;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -50,38 +50,38 @@ import org.jspecify.annotations.Nullable;
 public final class Observer {
 
   private final KubernetesClient client;
-  private final ClusterState caches;
-  private final StoreState store;
-  private final Applied applied;
-  private final PodTrial trial;
+  private final ObjectCache caches;
+  private final MemberStatusSource store;
+  private final AppliedObjects applied;
+  private final PodDryRun trial;
   private final Clock clock;
 
   public Observer(
       KubernetesClient client,
-      ClusterState caches,
-      StoreState store,
-      Applied applied,
+      ObjectCache caches,
+      MemberStatusSource store,
+      AppliedObjects applied,
       Clock clock) {
     this.client = client;
     this.caches = caches;
     this.store = store;
     this.applied = applied;
 
-    this.trial = new PodTrial(client);
+    this.trial = new PodDryRun(client);
     this.clock = clock;
   }
 
   /// `refused` are the steps that Kubernetes refused lately.
-  public Sight observe(
-      StoreCluster cluster, Settings settings, Encryption encryption, Map<Step, String> refused) {
+  public ClusterView observe(
+      StoreCluster cluster, ClusterSettings settings, TlsState encryption, Map<Step, String> refused) {
     Naming naming = settings.naming();
-    Latches latches = StatusText.latches(cluster.getStatus());
+    ClusterRecord clusterRecord = StatusMapper.clusterRecord(cluster.getStatus());
     Map<String, StoreMember> records = records(settings);
     Map<String, Pod> pods = pods(settings);
-    StoreState.Answers answers = store.ask(settings, latches, records.values(), pods);
+    MemberStatusSource.Answers answers = store.ask(settings, clusterRecord, records.values(), pods);
     Map<String, StatusOutcome> statuses = answers.statuses();
     Map<String, PersistentVolumeClaim> volumes = volumes(naming);
-    var members = new ArrayList<Member>();
+    var members = new ArrayList<ObservedMember>();
     for (StoreMember record : records.values()) {
       String name = record.getMetadata().getName();
       members.add(
@@ -89,13 +89,13 @@ public final class Observer {
               record,
               podState(settings, pods.get(name)),
               volume(settings, record, volumes.get(name)),
-              health(latches, statuses.get(name))));
+              health(clusterRecord, statuses.get(name))));
     }
     Instant now = clock.instant();
     var observed =
-        new Observed(
+        new ObservedState(
             now,
-            latches,
+            clusterRecord,
             supports(cluster, settings, areMarked(settings, records, members, volumes)),
             members,
             answers.list(),
@@ -104,17 +104,17 @@ public final class Observer {
                 .orElse(0),
             clusterId(statuses),
             leftovers(settings, records, pods, volumes),
-            new Observed.Refused(
+            new ObservedState.Refused(
                 encryption.usable()
                     ? trial.refusal(settings, settings.desired(), pods.values(), now)
                     : encryption.refusal(),
                 refused),
-            OperationText.requests(caches.operations(naming.namespace(), naming.cluster())));
-    return new Sight(
+            OperationMapper.requests(caches.operations(naming.namespace(), naming.cluster())));
+    return new ClusterView(
         observed, details(pods, statuses, now), answers.endpoints(), records, encryption);
   }
 
-  private Map<String, Pod> pods(Settings settings) {
+  private Map<String, Pod> pods(ClusterSettings settings) {
     Naming naming = settings.naming();
     Map<String, Pod> pods = new TreeMap<>();
     for (Pod pod : caches.pods(naming.namespace(), naming.cluster())) {
@@ -125,7 +125,7 @@ public final class Observer {
     return pods;
   }
 
-  private Map<String, StoreMember> records(Settings settings) {
+  private Map<String, StoreMember> records(ClusterSettings settings) {
     var records = new LinkedHashMap<String, StoreMember>();
     caches.records(settings.naming().namespace(), settings.naming().cluster()).stream()
         .filter(r -> ClusterObjects.isOwn(settings, r))
@@ -149,14 +149,14 @@ public final class Observer {
 
   // ---- the store
 
-  static Health health(Latches latches, @Nullable StatusOutcome outcome) {
+  static MemberHealth health(ClusterRecord clusterRecord, @Nullable StatusOutcome outcome) {
     return switch (outcome) {
-      case null -> new Health.Silent("it has no running Pod");
-      case StatusOutcome.Silent(var why) -> new Health.Silent(why);
+      case null -> new MemberHealth.Silent("it has no running Pod");
+      case StatusOutcome.Silent(var why) -> new MemberHealth.Silent(why);
       case StatusOutcome.Replied(var reply) ->
-          latches.clusterId() == null || latches.clusterId().equals(reply.clusterId())
-              ? new Health.Up(reply.memberId(), reply.leader(), reply.learner())
-              : new Health.WrongCluster(reply.clusterId());
+          clusterRecord.clusterId() == null || clusterRecord.clusterId().equals(reply.clusterId())
+              ? new MemberHealth.Up(reply.memberId(), reply.leader(), reply.learner())
+              : new MemberHealth.WrongCluster(reply.clusterId());
     };
   }
 
@@ -171,35 +171,35 @@ public final class Observer {
 
   // ---- Kubernetes
 
-  private static Member member(
-      StoreMember stored, PodState pod, Reading<VolumeState> volume, Health health) {
+  private static ObservedMember member(
+      StoreMember stored, PodState pod, ReadResult<VolumeState> volume, MemberHealth health) {
     String created = stored.getMetadata().getCreationTimestamp();
-    return new Member(
+    return new ObservedMember(
         stored.getMetadata().getName(),
         serial(stored),
         Boolean.TRUE.equals(stored.getSpec().seed()),
         created == null ? Instant.EPOCH : Instant.parse(created),
-        StatusText.record(stored),
+        StatusMapper.record(stored),
         pod,
         volume,
         health);
   }
 
-  private PodState podState(Settings settings, @Nullable Pod pod) {
+  private PodState podState(ClusterSettings settings, @Nullable Pod pod) {
     if (pod == null) {
       return new PodState.Absent();
     }
     String node = pod.getSpec() == null ? null : pod.getSpec().getNodeName();
     Optional<Node> found = node == null ? Optional.empty() : caches.node(node);
-    return Pods.state(settings, pod, found, caches.knowsNodes(), clock.instant());
+    return PodMapper.state(settings, pod, found, caches.knowsNodes(), clock.instant());
   }
 
   /// A volume that the cache does not show is asked for once more: a cache may be behind, and holds
   /// only what is the operator's.
-  private Reading<VolumeState> volume(
-      Settings settings, StoreMember record, @Nullable PersistentVolumeClaim cached) {
+  private ReadResult<VolumeState> volume(
+      ClusterSettings settings, StoreMember record, @Nullable PersistentVolumeClaim cached) {
     if (cached != null) {
-      return new Reading.Known<>(volumeState(settings, record, cached));
+      return new ReadResult.Known<>(volumeState(settings, record, cached));
     }
     try {
       PersistentVolumeClaim there =
@@ -208,16 +208,16 @@ public final class Observer {
               .inNamespace(settings.naming().namespace())
               .withName(record.getMetadata().getName())
               .get();
-      return new Reading.Known<>(
+      return new ReadResult.Known<>(
           there == null ? new VolumeState.Absent() : volumeState(settings, record, there));
     } catch (KubernetesClientException e) {
-      return new Reading.Unknown<>("cannot read the PersistentVolumeClaim: " + e.getMessage());
+      return new ReadResult.Unknown<>("cannot read the PersistentVolumeClaim: " + e.getMessage());
     }
   }
 
   private static VolumeState volumeState(
-      Settings settings, StoreMember record, PersistentVolumeClaim claim) {
-    boolean known = claim.getMetadata().getUid().equals(StatusText.record(record).volumeUid());
+      ClusterSettings settings, StoreMember record, PersistentVolumeClaim claim) {
+    boolean known = claim.getMetadata().getUid().equals(StatusMapper.record(record).volumeUid());
     if (!known && !Labels.areOf(settings, claim.getMetadata().getLabels())) {
       return new VolumeState.Foreign();
     }
@@ -232,7 +232,7 @@ public final class Observer {
 
   private static long bytes(@Nullable Map<String, Quantity> resources) {
     Quantity size = resources == null ? null : resources.get("storage");
-    return size == null ? 0 : Settings.bytes(size.toString());
+    return size == null ? 0 : ClusterSettings.bytes(size.toString());
   }
 
   /// A claim that was never bound holds nothing, and no Pod can have one that is being deleted.
@@ -243,10 +243,10 @@ public final class Observer {
             || claim.getSpec().getVolumeName() != null);
   }
 
-  private Observed.Supports supports(StoreCluster cluster, Settings settings, boolean marked) {
+  private ObservedState.Supports supports(StoreCluster cluster, ClusterSettings settings, boolean marked) {
     Naming naming = settings.naming();
     String namespace = naming.namespace();
-    return new Observed.Supports(
+    return new ObservedState.Supports(
         caches
             .service(namespace, naming.peerService())
             .filter(s -> applied.isCurrent(s, ClusterObjects.peerService(settings)))
@@ -270,9 +270,9 @@ public final class Observer {
 
   /// Whether records and volumes have their labels. The cache lacks a member's volume that has not.
   private static boolean areMarked(
-      Settings settings,
+      ClusterSettings settings,
       Map<String, StoreMember> records,
-      List<Member> members,
+      List<ObservedMember> members,
       Map<String, PersistentVolumeClaim> volumes) {
     List<PersistentVolumeClaim> own =
         volumes.values().stream().filter(volume -> Labels.areWhole(settings, volume)).toList();
@@ -281,12 +281,12 @@ public final class Observer {
         && own.stream().allMatch(volume -> ClusterObjects.isMarked(settings, volume))
         && members.stream()
             .noneMatch(member ->
-                member.volume() instanceof Reading.Known<VolumeState>(VolumeState.Present volume)
+                member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
                     && volume.uid().equals(member.record().volumeUid())
                     && !uids.contains(volume.uid()));
   }
 
-  private OptionalInt minAvailable(Settings settings, PodDisruptionBudget budget) {
+  private OptionalInt minAvailable(ClusterSettings settings, PodDisruptionBudget budget) {
     IntOrString minimum = budget.getSpec() == null ? null : budget.getSpec().getMinAvailable();
     Integer value = minimum == null ? null : minimum.getIntVal();
     return value != null
@@ -301,16 +301,16 @@ public final class Observer {
     return state.equals("new") ? BootstrapState.NEW : BootstrapState.EXISTING;
   }
 
-  private Observed.Leftovers leftovers(
-      Settings settings,
+  private ObservedState.Leftovers leftovers(
+      ClusterSettings settings,
       Map<String, StoreMember> records,
       Map<String, Pod> pods,
       Map<String, PersistentVolumeClaim> volumes) {
-    var strays = new ArrayList<Observed.Stray>();
+    var strays = new ArrayList<ObservedState.Stray>();
     pods.forEach((name, pod) -> {
       if (!records.containsKey(name)) {
         strays.add(
-            new Observed.Stray(
+            new ObservedState.Stray(
                 name,
                 pod.getMetadata().getUid(),
                 pod.getMetadata().getDeletionTimestamp() != null));
@@ -323,20 +323,20 @@ public final class Observer {
       if (!records.containsKey(volume.getKey())
           && mayHoldData(volume.getValue())
           && Labels.areOf(settings, volume.getValue().getMetadata().getLabels())) {
-        String scheme = Pods.annotation(volume.getValue(), Labels.PEER_SCHEME);
+        String scheme = PodMapper.annotation(volume.getValue(), Labels.PEER_SCHEME);
         orphans.put(
             volume.getKey(),
             scheme.isEmpty() ? settings.desired().peerScheme() : Scheme.of(scheme + ":"));
       }
     }
-    return new Observed.Leftovers(strays, orphans, highest, earlier(settings, volumes.values()));
+    return new ObservedState.Leftovers(strays, orphans, highest, earlier(settings, volumes.values()));
   }
 
-  private Observed.Earlier earlier(Settings settings, Collection<PersistentVolumeClaim> volumes) {
+  private ObservedState.Earlier earlier(ClusterSettings settings, Collection<PersistentVolumeClaim> volumes) {
     String namespace = settings.naming().namespace();
     String cluster = settings.naming().cluster();
     List<StoreMember> records = caches.records(namespace, cluster);
-    return new Observed.Earlier(
+    return new ObservedState.Earlier(
         Stream.of(caches.pods(namespace, cluster), records, volumes)
             .flatMap(Collection::stream)
             .filter(object -> !ClusterObjects.isOwn(settings, object))
@@ -357,33 +357,33 @@ public final class Observer {
                 .values()));
   }
 
-  private Map<String, Sight.Details> details(
+  private Map<String, ClusterView.Details> details(
       Map<String, Pod> pods, Map<String, StatusOutcome> statuses, Instant now) {
-    var details = new TreeMap<String, Sight.Details>();
+    var details = new TreeMap<String, ClusterView.Details>();
     pods.forEach((name, pod) -> {
       StatusReply reply =
           statuses.get(name) instanceof StatusOutcome.Replied(StatusReply said) ? said : null;
       details.put(
           name,
-          new Sight.Details(
+          new ClusterView.Details(
               Objects.requireNonNullElse(pod.getSpec().getNodeName(), ""),
               reply == null ? "" : reply.version(),
               reply == null ? 0 : reply.featureLevel(),
               reply == null ? 0 : reply.dbSize(),
               reply == null ? List.of() : reply.errors(),
               trouble(pod, reply != null, now),
-              Pods.created(pod)));
+              PodMapper.created(pod)));
     });
     return details;
   }
 
   private String trouble(Pod pod, boolean answers, Instant now) {
-    String own = answers || Pods.awaitsVolume(pod, now) ? "" : Pods.words(pod);
-    boolean slow = now.isAfter(Pods.readinessSince(pod).plus(Pods.SLOW_TO_START));
-    if (own.isEmpty() && slow && Pods.isBeingCreated(pod)) {
+    String own = answers || PodMapper.awaitsVolume(pod, now) ? "" : PodMapper.words(pod);
+    boolean slow = now.isAfter(PodMapper.readinessSince(pod).plus(PodMapper.SLOW_TO_START));
+    if (own.isEmpty() && slow && PodMapper.isBeingCreated(pod)) {
       own = latestWarning(pod);
     }
-    return own.isEmpty() ? Pods.otherContainer(pod, slow) : own;
+    return own.isEmpty() ? PodMapper.otherContainer(pod, slow) : own;
   }
 
   /// A kubelet tells only by an event that it can't mount a volume. Empty if something went well

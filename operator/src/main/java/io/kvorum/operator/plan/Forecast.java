@@ -10,13 +10,13 @@ import java.util.OptionalInt;
 import java.util.stream.Stream;
 
 /// What the operator would do from one look on, if every step succeeded and nothing new failed. The
-/// planner itself decides each step, against a [Rehearsal].
+/// planner itself decides each step, against a [ClusterModel].
 ///
 /// @param why what the planner waits for or refuses; with `DONE` why nothing is left to do
 public record Forecast(List<Entry> entries, End end, String why) {
 
   /// How far the clock moves while the planner waits. An outage counts only with frequent looks.
-  private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(30);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(30);
 
   /// A wait that is longer counts as one for ever.
   private static final Duration LONGEST_WAIT = Duration.ofHours(24);
@@ -45,8 +45,8 @@ public record Forecast(List<Entry> entries, End end, String why) {
     UNKNOWN
   }
 
-  public static Forecast of(Desired desired, Observed observed) {
-    var cluster = new Rehearsal(desired, observed);
+  public static Forecast of(DesiredState desired, ObservedState observed) {
+    var cluster = new ClusterModel(desired, observed);
     var entries = new ArrayList<Entry>();
     for (int pass = 0; pass < MOST_PASSES; pass++) {
       Step step = Planner.next(desired, cluster.observe()).step();
@@ -73,34 +73,34 @@ public record Forecast(List<Entry> entries, End end, String why) {
   private static boolean takesOverData(Step step) {
     return step instanceof Step.Inherit
         || (step instanceof Step.CreateRecord create
-            && create.reason().equals(Succession.TAKEN_UP));
+            && create.reason().equals(AdoptionRules.TAKEN_UP));
   }
 
   /// When the renewal of Pods may begin, if one waits for that.
-  private static Optional<Instant> nextWindow(Desired desired, Observed observed) {
+  private static Optional<Instant> nextWindow(DesiredState desired, ObservedState observed) {
     var s = new Situation(desired, observed);
     if (desired.paused()
-        || s.sleeps()
-        || Updates.behind(s).isEmpty()
-        || Window.isOpen(desired.maintenanceWindows(), observed.now())) {
+        || s.hibernates()
+        || UpdateRules.behind(s).isEmpty()
+        || MaintenanceWindow.isOpen(desired.maintenanceWindows(), observed.now())) {
       return Optional.empty();
     }
     Instant minute = observed.now().truncatedTo(ChronoUnit.MINUTES);
     return Stream.iterate(minute.plusSeconds(60), time -> time.plusSeconds(60))
         .limit(WEEK.toMinutes())
-        .filter(time -> Window.isOpen(desired.maintenanceWindows(), time))
+        .filter(time -> MaintenanceWindow.isOpen(desired.maintenanceWindows(), time))
         .findFirst();
   }
 
   /// Lets time pass until the planner does more than note that members are still down. False if it
   /// never does.
   private static boolean waitOut(
-      Desired desired, Rehearsal cluster, Step wait, List<Entry> entries) {
+      DesiredState desired, ClusterModel cluster, Step wait, List<Entry> entries) {
     Instant limit = cluster.observe().now().plus(LONGEST_WAIT);
     for (int pass = 0; pass < MOST_PASSES && cluster.observe().now().isBefore(limit); pass++) {
       Step step = Planner.next(desired, cluster.observe()).step();
       if (step instanceof Step.Wait) {
-        cluster.moveClockTo(cluster.observe().now().plus(BETWEEN_LOOKS));
+        cluster.moveClockTo(cluster.observe().now().plus(POLL_INTERVAL));
       } else if (step instanceof Step.SaveRecord) {
         cluster.perform(step);
       } else {
@@ -111,7 +111,7 @@ public record Forecast(List<Entry> entries, End end, String why) {
     return false;
   }
 
-  private static Forecast done(List<Entry> entries, Desired desired, Observed last, Step done) {
+  private static Forecast done(List<Entry> entries, DesiredState desired, ObservedState last, Step done) {
     String refusal = last.refused().pod();
     if (desired.paused()) {
       return new Forecast(entries, End.WAITS, done.reason());
@@ -121,7 +121,7 @@ public record Forecast(List<Entry> entries, End end, String why) {
         : new Forecast(entries, End.REFUSED, refusal);
   }
 
-  private static Forecast waits(List<Entry> entries, Desired desired, Observed last, Step wait) {
+  private static Forecast waits(List<Entry> entries, DesiredState desired, ObservedState last, Step wait) {
     if (wait.reason().equals(last.refused().pod())) {
       return new Forecast(entries, End.REFUSED, wait.reason());
     }

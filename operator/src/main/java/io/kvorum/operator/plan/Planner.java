@@ -30,26 +30,26 @@ public final class Planner {
   private static final List<Function<Situation, Stream<Step>>> REPAIRS =
       List.of(
           Planner::supports,
-          Records::remember,
-          Records::clearAway,
-          Succession::takeUp,
-          Requests::answer,
-          Repairs::hibernate,
-          Repairs::inPlace);
+          RecordRules::remember,
+          RecordRules::cleanUp,
+          AdoptionRules::takeUp,
+          OperationRules::answer,
+          RepairRules::hibernate,
+          RepairRules::inPlace);
 
   private static final List<Function<Situation, Optional<Step>>> CHANGES =
       List.of(
-          Bootstrap::form,
+          BootstrapRules::form,
           Planner::listAndQuorum,
-          Records::adopt,
-          Requests::moveLeader,
-          Membership::removeSurplus,
-          Membership::replaceFailed,
-          Updates::renewBeforeGrowth,
-          Membership::bringLearnerIn,
-          Membership::settle,
-          Membership::add,
-          Updates::renew,
+          RecordRules::adopt,
+          OperationRules::moveLeader,
+          MembershipRules::removeSurplus,
+          MembershipRules::replaceFailed,
+          UpdateRules::renewBeforeGrowth,
+          MembershipRules::promoteLearner,
+          MembershipRules::awaitHealthyVoters,
+          MembershipRules::add,
+          UpdateRules::renew,
           Planner::finish);
 
   /// A member that has not answered by then is not about to join.
@@ -57,17 +57,17 @@ public final class Planner {
 
   private Planner() {}
 
-  public static Decision next(Desired desired, Observed observed) {
+  public static Decision next(DesiredState desired, ObservedState observed) {
     var situation = new Situation(desired, observed);
     var objections = new ArrayList<Decision.Objection>();
     Optional<Step> instead =
         desired.paused()
             ? Optional.of(new Step.Done("spec.paused is true"))
-            : Succession.begin(situation);
+            : AdoptionRules.begin(situation);
     if (instead.isPresent()) {
       // Who asks is answered all the same.
       Optional<Step> answer =
-          Requests.answer(situation)
+          OperationRules.answer(situation)
               .filter(save -> isPossible(situation, save, objections))
               .findFirst();
       return new Decision(answer.orElse(instead.get()), List.copyOf(objections));
@@ -103,15 +103,15 @@ public final class Planner {
 
   private static Stream<Step> supports(Situation s) {
     var missing = new ArrayList<Step>();
-    Observed.Supports there = s.observed().supports();
+    ObservedState.Supports there = s.observed().supports();
     if (!there.peerService()) {
       missing.add(support(Step.Support.PEER_SERVICE, 0, "members need the peer Service to reach each other"));
     }
     if (!there.clientService()) {
       missing.add(support(Step.Support.CLIENT_SERVICE, 0, "clients need the client Service to reach the members"));
     }
-    boolean formed = s.latches().bootstrapped() || s.wasFormedBefore();
-    var wantedState = formed ? Observed.BootstrapState.EXISTING : Observed.BootstrapState.NEW;
+    boolean formed = s.clusterRecord().bootstrapped() || s.wasFormedBefore();
+    var wantedState = formed ? ObservedState.BootstrapState.EXISTING : ObservedState.BootstrapState.NEW;
     if (there.bootstrapState() != wantedState) {
       missing.add(
           support(
@@ -129,7 +129,7 @@ public final class Planner {
   /// then. Until then the cluster owns none of them.
   private static Stream<Step> retention(Situation s) {
     boolean keeps = s.desired().retention().keepOnClusterDelete();
-    Observed.Supports there = s.observed().supports();
+    ObservedState.Supports there = s.observed().supports();
     var steps = new ArrayList<Step>();
     if (!there.volumesMarked()) {
       steps.add(support(Step.Support.VOLUMES_MARKED, 0, "volumes must have the cluster's labels and no owner reference"));
@@ -150,7 +150,7 @@ public final class Planner {
   /// a budget that says so would only hold up the drain for ever, and the node is lost all the
   /// same.
   private static Optional<Step> disruptionBudget(Situation s) {
-    if (!s.listKnown() && s.latches().bootstrapped()) {
+    if (!s.listKnown() && s.clusterRecord().bootstrapped()) {
       return Optional.empty();
     }
     int voters = Math.max(s.voters().size(), grows(s) ? Math.max(1, s.desired().replicas()) : 1);
@@ -165,11 +165,11 @@ public final class Planner {
   /// Whether missing voters are about to come. A drain does not wait for those that can't, unless
   /// two are left of more: they serve, and either one's eviction would end that.
   private static boolean grows(Situation s) {
-    return !s.latches().bootstrapped()
+    return !s.clusterRecord().bootstrapped()
         || s.voters().size() == 2
         || (s.operation().isEmpty() && s.learners().isEmpty())
         || s.operationIsYoungerThan(JOINS_WITHIN)
-        || s.learners().stream().anyMatch(Seat::well);
+        || s.learners().stream().anyMatch(ListedMember::healthy);
   }
 
   private static Step support(Step.Support what, int value, String reason) {
@@ -177,15 +177,15 @@ public final class Planner {
   }
 
   private static Optional<Step> listAndQuorum(Situation s) {
-    if (s.observed().membership() instanceof Reading.Unknown<List<Listed>>(String why)) {
+    if (s.observed().membership() instanceof ReadResult.Unknown<List<MemberListEntry>>(String why)) {
       return Optional.of(new Step.Wait("cannot read the member list: " + why));
     }
-    if (!s.quorumIsWell()) {
+    if (!s.hasQuorum()) {
       return Optional.of(
           new Step.Wait(
               "only %d of %d voters are healthy; any change requires %d"
                   .formatted(
-                      s.wellVoters(), s.voters().size(), Situation.quorum(s.voters().size()))));
+                      s.healthyVoters(), s.voters().size(), Situation.quorum(s.voters().size()))));
     }
     return Optional.empty();
   }
@@ -193,8 +193,8 @@ public final class Planner {
   private static Optional<Step> finish(Situation s) {
     return s.operation()
         .map(operation ->
-            new Step.SaveLatches(
-                s.latches().finished(),
+            new Step.SaveClusterRecord(
+                s.clusterRecord().finished(),
                 operation.kind().text() + " " + operation.target() + " is done"));
   }
 }

@@ -15,7 +15,7 @@ public sealed interface PodState {
   record Present(
       String uid,
       boolean terminating,
-      Life life,
+      Phase phase,
       boolean ready,
       String template,
       Role role,
@@ -28,7 +28,7 @@ public sealed interface PodState {
       implements PodState {}
 
   /// The Pod's phase.
-  enum Life {
+  enum Phase {
     PENDING,
     RUNNING,
     /// Succeeded or Failed: it never runs again.

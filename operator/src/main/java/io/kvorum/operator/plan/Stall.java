@@ -10,27 +10,27 @@ import java.util.stream.Stream;
 /// @param reason one word for it
 /// @param why what is wrong, and what would end it
 /// @param member whom it is about; empty if it is about the cluster
-public record Stall(String reason, String why, Optional<Member> member) {
+public record Stall(String reason, String why, Optional<ObservedMember> member) {
 
   /// The worst one, if the cluster is in any.
-  public static Optional<Stall> of(Desired desired, Observed observed) {
+  public static Optional<Stall> of(DesiredState desired, ObservedState observed) {
     var s = new Situation(desired, observed);
-    return s.sleeps()
+    return s.hibernates()
         ? Optional.empty()
-        : dataLost(s).or(() -> ofMembers(s)).or(() -> ofStrangers(s));
+        : dataLost(s).or(() -> ofMembers(s)).or(() -> ofForeignMembers(s));
   }
 
   private static Optional<Stall> dataLost(Situation s) {
-    List<Member> voters =
+    List<ObservedMember> voters =
         s.observed().members().stream().filter(m -> m.record().phase().votes()).toList();
-    List<Member> lost =
-        voters.stream().filter(m -> s.diagnosis().of(m) instanceof Verdict.DataGone).toList();
+    List<ObservedMember> lost =
+        voters.stream().filter(m -> s.failureDetector().of(m) instanceof MemberDiagnosis.DataGone).toList();
     if (s.listKnown()
         || lost.isEmpty()
         || voters.size() - lost.size() >= Situation.quorum(voters.size())) {
       return Optional.empty();
     }
-    List<Member> left = voters.stream().filter(m -> !lost.contains(m)).toList();
+    List<ObservedMember> left = voters.stream().filter(m -> !lost.contains(m)).toList();
     String why =
         "the data of %s is lost, and too few copies remain for a quorum; %s"
             .formatted(
@@ -42,48 +42,48 @@ public record Stall(String reason, String why, Optional<Member> member) {
     return Optional.of(new Stall("DataLost", why, Optional.empty()));
   }
 
-  private static String names(List<Member> members) {
-    return members.stream().map(Member::name).collect(Collectors.joining(", "));
+  private static String names(List<ObservedMember> members) {
+    return members.stream().map(ObservedMember::name).collect(Collectors.joining(", "));
   }
 
   private static Optional<Stall> ofMembers(Situation s) {
     return s.observed().members().stream()
-        .filter(m -> !m.answers() && m.record().phase() != MemberRecord.Phase.GONE)
+        .filter(m -> !m.answers() && m.record().phase() != StoreMemberRecord.Phase.GONE)
         .filter(m -> m.seed() || m.record().memberId() != null)
-        .filter(m -> Stream.ofNullable(s.seatOf(m)).noneMatch(s::isToBeReplaced))
+        .filter(m -> Stream.ofNullable(s.listingOf(m)).noneMatch(s::isToBeReplaced))
         .flatMap(m ->
             whyNotReplaced(s, m).map(why -> new Stall("MemberDown", why, Optional.of(m))).stream())
         .findFirst();
   }
 
-  private static Optional<String> whyNotReplaced(Situation s, Member member) {
-    Verdict verdict = s.diagnosis().of(member);
+  private static Optional<String> whyNotReplaced(Situation s, ObservedMember member) {
+    MemberDiagnosis diagnosis = s.failureDetector().of(member);
     boolean manual =
         !s.desired().failurePolicy().replaceAutomatically() && member.record().phase().votes();
-    return switch (verdict) {
-      case Verdict.Recovering _, Verdict.NeverReplaced _ -> Optional.empty();
-      case Verdict.NeedsOwner(String why) -> Optional.of(why);
-      case Verdict.Failed _, Verdict.DataGone _ ->
-          Optional.of(verdict.why() + ", and failurePolicy.mode is Manual").filter(_ -> manual);
+    return switch (diagnosis) {
+      case MemberDiagnosis.Recovering _, MemberDiagnosis.NeverReplaced _ -> Optional.empty();
+      case MemberDiagnosis.NeedsUser(String why) -> Optional.of(why);
+      case MemberDiagnosis.Failed _, MemberDiagnosis.DataGone _ ->
+          Optional.of(diagnosis.why() + ", and failurePolicy.mode is Manual").filter(_ -> manual);
     };
   }
 
   /// Members that somebody else added: a voter that is down holds up every change, a learner every
   /// new member.
-  private static Optional<Stall> ofStrangers(Situation s) {
-    return s.seats().stream()
-        .filter(seat -> seat.member() == null)
-        .filter(seat -> s.naming().serialOfPeerUrl(seat.listed().peerUrl()).isEmpty())
-        .filter(seat -> seat.listed().learner() ? s.ownVoters().size() < s.wanted() : !seat.well())
+  private static Optional<Stall> ofForeignMembers(Situation s) {
+    return s.listedMembers().stream()
+        .filter(listed -> listed.member() == null)
+        .filter(listed -> s.naming().serialOfPeerUrl(listed.entry().peerUrl()).isEmpty())
+        .filter(listed -> listed.entry().learner() ? s.ownVoters().size() < s.wanted() : !listed.healthy())
         .findFirst()
-        .map(seat ->
+        .map(listed ->
             new Stall(
                 "ForeignMember",
                 ("member %s was not added by the operator and %s; to remove it, run etcdctl" + " member remove %s")
                     .formatted(
-                        seat.name(),
-                        seat.listed().learner() ? "is still a learner" : "is not responding",
-                        seat.listed().id()),
+                        listed.name(),
+                        listed.entry().learner() ? "is still a learner" : "is not responding",
+                        listed.entry().id()),
                 Optional.empty()));
   }
 }

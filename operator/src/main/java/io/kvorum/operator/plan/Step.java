@@ -18,7 +18,7 @@ public sealed interface Step {
     return switch (this) {
       case Inherit _, CreatePod _, DeletePod _, DeleteVolume _, GrowVolume _ -> getClass().getSimpleName();
       case AddLearner _, Promote _, MoveLeader _, RemoveMember _, UpdatePeerUrl _ -> getClass().getSimpleName();
-      case ApplySupport _, SaveLatches _, SaveRequest _, CreateRecord _, SaveRecord _ -> "";
+      case ApplySupport _, SaveClusterRecord _, SaveRequest _, CreateRecord _, SaveRecord _ -> "";
       case DeleteRecord _, CreateVolume _, LabelPod _, Wait _, Done _ -> "";
     };
   }
@@ -66,13 +66,13 @@ public sealed interface Step {
   /// Takes over what an earlier cluster of the same name left and nobody owns.
   record Inherit(String reason) implements Step {}
 
-  record SaveLatches(Latches latches, String reason) implements Step {}
+  record SaveClusterRecord(ClusterRecord clusterRecord, String reason) implements Step {}
 
   record CreateRecord(String member, int serial, boolean seed, String peerUrl, String reason)
       implements Step {}
 
   /// Written only over the record it was decided on.
-  record SaveRecord(String member, MemberRecord before, MemberRecord record, String reason)
+  record SaveRecord(String member, StoreMemberRecord before, StoreMemberRecord record, String reason)
       implements Step {}
 
   record DeleteRecord(String member, String reason) implements Step {}
@@ -137,7 +137,7 @@ public sealed interface Step {
   record UpdatePeerUrl(String member, String id, String peerUrl, String reason) implements Step {}
 
   /// Written only over the progress it was decided on.
-  record SaveRequest(Request request, Request.Progress progress) implements Step {
+  record SaveRequest(OperationRequest request, OperationRequest.Progress progress) implements Step {
 
     @Override
     public String reason() {

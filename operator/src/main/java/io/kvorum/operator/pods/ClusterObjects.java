@@ -34,7 +34,7 @@ public final class ClusterObjects {
   private ClusterObjects() {}
 
   /// Everything but the volumes belongs to the StoreCluster and goes with it.
-  public static OwnerReference owner(Settings settings) {
+  public static OwnerReference owner(ClusterSettings settings) {
     return new OwnerReferenceBuilder()
         .withApiVersion(Api.GROUP + "/" + Api.VERSION)
         .withKind("StoreCluster")
@@ -46,7 +46,7 @@ public final class ClusterObjects {
   }
 
   /// Of an object that belongs to the cluster.
-  public static ObjectMetaBuilder metadata(Settings settings, String name) {
+  public static ObjectMetaBuilder metadata(ClusterSettings settings, String name) {
     return new ObjectMetaBuilder()
         .withName(name)
         .withNamespace(settings.naming().namespace())
@@ -55,7 +55,7 @@ public final class ClusterObjects {
   }
 
   /// Members find each other by it before they are ready: else none would ever become ready.
-  public static Service peerService(Settings settings) {
+  public static Service peerService(ClusterSettings settings) {
     return new ServiceBuilder()
         .withMetadata(metadata(settings, settings.naming().peerService()).build())
         .withNewSpec()
@@ -68,7 +68,7 @@ public final class ClusterObjects {
   }
 
   /// Clients reach the voters that are ready by it.
-  public static Service clientService(Settings settings) {
+  public static Service clientService(ClusterSettings settings) {
     ServiceSpec asked = settings.service();
     String type = Objects.requireNonNullElse(asked.type(), "ClusterIP");
     // The peer port never leaves the Kubernetes.
@@ -92,7 +92,7 @@ public final class ClusterObjects {
   }
 
   /// Named as etcd's DNS discovery wants them: SRV records derive from these names.
-  private static List<ServicePort> ports(Settings settings) {
+  private static List<ServicePort> ports(ClusterSettings settings) {
     return List.of(
         port(
             settings.tls(Plane.CLIENT) == null ? "etcd-client" : "etcd-client-ssl",
@@ -114,7 +114,7 @@ public final class ClusterObjects {
   /// An integer, for a percentage follows the members down; over voters only, for a learner
   /// protects nothing; a Pod that is not ready may always be evicted, for it protects nothing
   /// either.
-  public static PodDisruptionBudget disruptionBudget(Settings settings, int minAvailable) {
+  public static PodDisruptionBudget disruptionBudget(ClusterSettings settings, int minAvailable) {
     return new PodDisruptionBudgetBuilder()
         .withMetadata(metadata(settings, settings.naming().cluster()).build())
         .withNewSpec()
@@ -128,7 +128,7 @@ public final class ClusterObjects {
         .build();
   }
 
-  public static ConfigMap bootstrapState(Settings settings, boolean isNew) {
+  public static ConfigMap bootstrapState(ClusterSettings settings, boolean isNew) {
     return new ConfigMapBuilder()
         .withMetadata(metadata(settings, settings.naming().bootstrapState()).build())
         .addToData(PodTemplate.STATE_KEY, isNew ? "new" : "existing")
@@ -136,15 +136,15 @@ public final class ClusterObjects {
   }
 
   /// The Pod a step asks for.
-  public static Pod pod(Settings settings, Step.CreatePod step) {
+  public static Pod pod(ClusterSettings settings, Step.CreatePod step) {
     Pod pod = PodTemplate.pod(settings, step);
     pod.getMetadata().setOwnerReferences(List.of(owner(settings)));
     return pod;
   }
 
   public static PersistentVolumeClaim volume(
-      Settings settings, String member, long bytes, Scheme peerScheme) {
-    boolean asWritten = bytes == Settings.bytes(settings.size());
+      ClusterSettings settings, String member, long bytes, Scheme peerScheme) {
+    boolean asWritten = bytes == ClusterSettings.bytes(settings.size());
     return new PersistentVolumeClaimBuilder()
         .withMetadata(
             metadata(settings, member)
@@ -166,18 +166,18 @@ public final class ClusterObjects {
   }
 
   /// Whether Kubernetes deletes the object with the cluster.
-  public static boolean isOwned(Settings settings, HasMetadata object) {
+  public static boolean isOwned(ClusterSettings settings, HasMetadata object) {
     return object.getMetadata().getOwnerReferences().stream()
         .anyMatch(owner -> settings.uid().equals(owner.getUid()));
   }
 
   /// Whether the object is this cluster's, though somebody may have taken its labels off.
-  public static boolean isOwn(Settings settings, HasMetadata object) {
+  public static boolean isOwn(ClusterSettings settings, HasMetadata object) {
     return Labels.areOf(settings, object.getMetadata().getLabels()) || isOwned(settings, object);
   }
 
   /// Whether a volume is as it would be written now: with its labels, and not owned.
-  public static boolean isMarked(Settings settings, PersistentVolumeClaim volume) {
+  public static boolean isMarked(ClusterSettings settings, PersistentVolumeClaim volume) {
     return !isOwned(settings, volume)
         && Labels.areWhole(settings, volume)
         && (Labels.hasTlsDefaults(volume) || !settings.tlsDefaults())
@@ -185,13 +185,13 @@ public final class ClusterObjects {
   }
 
   /// Whether an object with this cluster's name on it is an earlier cluster's, and outlived it.
-  public static boolean isOrphan(Settings settings, HasMetadata object) {
+  public static boolean isOrphan(ClusterSettings settings, HasMetadata object) {
     return !Labels.areOf(settings, object.getMetadata().getLabels())
         && object.getMetadata().getOwnerReferences().isEmpty()
         && object.getMetadata().getDeletionTimestamp() == null;
   }
 
-  public static StoreMember record(Settings settings, Step.CreateRecord step) {
+  public static StoreMember record(ClusterSettings settings, Step.CreateRecord step) {
     var record = new StoreMember();
     record.setMetadata(
         metadata(settings, step.member()).addToLabels(Labels.MEMBER, step.member()).build());

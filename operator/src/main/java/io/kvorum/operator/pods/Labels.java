@@ -46,12 +46,12 @@ public final class Labels {
 
   /// Whether an object with these labels belongs to the cluster, and not to an earlier one of its
   /// name.
-  public static boolean areOf(Settings settings, @Nullable Map<String, String> labels) {
+  public static boolean areOf(ClusterSettings settings, @Nullable Map<String, String> labels) {
     return labels != null && settings.uid().equals(labels.get(CLUSTER_UID));
   }
 
   /// Whether it has both labels by which the cluster finds it.
-  public static boolean areWhole(Settings settings, HasMetadata object) {
+  public static boolean areWhole(ClusterSettings settings, HasMetadata object) {
     return areOf(settings, object.getMetadata().getLabels()) && isFor(settings.naming(), object);
   }
 
@@ -69,7 +69,7 @@ public final class Labels {
   }
 
   /// Of everything that belongs to a cluster, in order: what is written never differs by chance.
-  static SortedMap<String, String> ofCluster(Settings settings) {
+  static SortedMap<String, String> ofCluster(ClusterSettings settings) {
     var labels = new TreeMap<String, String>();
     labels.put("app.kubernetes.io/name", "kvorum");
     labels.put(INSTANCE, settings.naming().cluster());

@@ -53,10 +53,10 @@ public final class MemberArguments {
 
   private static final String LISTEN_TO_PEERS = "--listen-peer-urls=";
 
-  private final Settings settings;
+  private final ClusterSettings settings;
   private final Scheme peerScheme;
 
-  MemberArguments(Settings settings, Scheme peerScheme) {
+  MemberArguments(ClusterSettings settings, Scheme peerScheme) {
     this.settings = settings;
     this.peerScheme = peerScheme;
   }
@@ -118,11 +118,11 @@ public final class MemberArguments {
   }
 
   private static @Nullable String bytesText(@Nullable String quantity) {
-    return quantity == null ? null : Long.toString(Settings.bytes(quantity));
+    return quantity == null ? null : Long.toString(ClusterSettings.bytes(quantity));
   }
 
   private static @Nullable String millis(@Nullable String duration) {
-    return duration == null ? null : Long.toString(Settings.duration(duration, Duration.ZERO).toMillis());
+    return duration == null ? null : Long.toString(ClusterSettings.duration(duration, Duration.ZERO).toMillis());
   }
 
   /// A member whose peer URL is about to say https listens for that already. Upstream etcd can't do
@@ -136,13 +136,13 @@ public final class MemberArguments {
   }
 
   /// Two clusters of one name, one after the other, must not take each other's messages.
-  public static String token(Settings settings) {
+  public static String token(ClusterSettings settings) {
     String uid = settings.uid();
     return settings.naming().cluster() + "-" + uid.substring(0, Math.min(8, uid.length()));
   }
 
   Scheme clientScheme() {
-    return Settings.scheme(settings.tls(Plane.CLIENT));
+    return ClusterSettings.scheme(settings.tls(Plane.CLIENT));
   }
 
   /// A member that is dialled by TLS needs them, whatever the spec says by now.

@@ -26,7 +26,7 @@ public record PodPolicy(
   }
 
   /// Why the spec may not have its overrides; empty if it may, or has none.
-  String refusalOfOverrides(Settings settings) {
+  String refusalOfOverrides(ClusterSettings settings) {
     var fields = new ArrayList<String>();
     if (settings.imageSpec().command() != null) {
       fields.add("spec.image.command");

@@ -49,7 +49,7 @@ public final class PodRevision {
   /// The template a Pod counts as. It is the present one while what the spec says of Pods is the
   /// same, though this operator would make the Pod otherwise than the one that made it: a changed
   /// default alone restarts nobody.
-  public static String identity(Settings settings, Pod pod) {
+  public static String identity(ClusterSettings settings, Pod pod) {
     Map<String, String> annotations =
         Objects.requireNonNullElse(pod.getMetadata().getAnnotations(), Map.<String, String>of());
     String trust = settings.trustAtStart();
@@ -69,11 +69,11 @@ public final class PodRevision {
   }
 
   /// What a Pod has of `spec.tls`: its bundles hide where certificates come from.
-  private static TlsSpec tlsOfPods(Settings settings) {
+  private static TlsSpec tlsOfPods(ClusterSettings settings) {
     return new TlsSpec(tlsOfPods(settings, Plane.PEER), tlsOfPods(settings, Plane.CLIENT));
   }
 
-  private static @Nullable TlsPlaneSpec tlsOfPods(Settings settings, Plane plane) {
+  private static @Nullable TlsPlaneSpec tlsOfPods(ClusterSettings settings, Plane plane) {
     return settings.tls(plane) == null
         ? null
         : new TlsPlaneSpec(
@@ -81,17 +81,17 @@ public final class PodRevision {
   }
 
   /// What identifies the part of the spec that shapes Pods.
-  private static String specHash(Settings settings, Scheme peerScheme, @Nullable TlsSpec tls) {
-    return Content.hash(List.of(peerScheme, settings.specOfPods(tls)));
+  private static String specHash(ClusterSettings settings, Scheme peerScheme, @Nullable TlsSpec tls) {
+    return ContentHash.hash(List.of(peerScheme, settings.specOfPods(tls)));
   }
 
   /// What identifies the Pod of any member of the cluster, apart from who it is and whom it knows.
-  static String hash(Settings settings, Scheme peerScheme) {
-    return Content.hash(new PodTemplate(settings, peerScheme).build(PodTemplate.nobody(peerScheme), ""));
+  static String hash(ClusterSettings settings, Scheme peerScheme) {
+    return ContentHash.hash(new PodTemplate(settings, peerScheme).build(PodTemplate.placeholderPod(peerScheme), ""));
   }
 
   /// The value of the annotation [Labels#SPEC] for a new Pod.
-  static String specHash(Settings settings, Scheme peerScheme) {
+  static String specHash(ClusterSettings settings, Scheme peerScheme) {
     return specHash(settings, peerScheme, tlsOfPods(settings));
   }
 }

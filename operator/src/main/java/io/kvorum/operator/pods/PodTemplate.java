@@ -67,16 +67,16 @@ public final class PodTemplate {
   private static final long NOT_ROOT = 65532;
   private static final long DEFAULT_GRACE_SECONDS = 30;
 
-  private final Settings settings;
+  private final ClusterSettings settings;
   private final MemberArguments flags;
 
-  PodTemplate(Settings settings, Scheme peerScheme) {
+  PodTemplate(ClusterSettings settings, Scheme peerScheme) {
     this.settings = settings;
     this.flags = new MemberArguments(settings, peerScheme);
   }
 
   /// The Pod a step asks for.
-  public static Pod pod(Settings settings, Step.CreatePod step) {
+  public static Pod pod(ClusterSettings settings, Step.CreatePod step) {
     var template = new PodTemplate(settings, step.peerScheme());
     Pod pod = template.build(step, PodRevision.hash(settings, step.peerScheme()));
     pod.getMetadata()
@@ -90,19 +90,19 @@ public final class PodTemplate {
 
   /// Why `spec.podTemplate.spec` can't be used, or the operator's owner does not allow the Pod;
   /// empty if all is well. No Pod is made of such settings.
-  public static String fault(Settings settings) {
+  public static String fault(ClusterSettings settings) {
     PodPolicy policy = settings.policy();
     JsonNode patch = settings.podTemplate().spec();
     String refusal = policy.refusalOfOverrides(settings);
     if (!refusal.isEmpty() || (patch == null && policy.allowedImages().isEmpty())) {
       return refusal;
     }
-    Pod own = new PodTemplate(settings, Scheme.HTTPS).own(nobody(Scheme.HTTPS), "");
+    Pod own = new PodTemplate(settings, Scheme.HTTPS).own(placeholderPod(Scheme.HTTPS), "");
     PodPatch patched = PodPatch.of(own.getSpec(), patch);
     return patched.spec() == null ? patched.fault() : policy.refusalOfImages(patched.spec());
   }
 
-  static Step.CreatePod nobody(Scheme peerScheme) {
+  static Step.CreatePod placeholderPod(Scheme peerScheme) {
     return new Step.CreatePod(
         "member", Step.StartsAs.EXISTING, List.of(), peerScheme, PodState.Role.VOTER, "");
   }

@@ -52,9 +52,9 @@ final class Probes {
   /// Seconds a member may take to replay its log before it counts as stuck.
   private static final int START_LIMIT_SECONDS = 900;
 
-  private final Settings settings;
+  private final ClusterSettings settings;
 
-  Probes(Settings settings) {
+  Probes(ClusterSettings settings) {
     this.settings = settings;
   }
 

@@ -3,28 +3,28 @@ package io.kvorum.operator.status;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.StoreClusterStatus;
-import io.kvorum.operator.observe.Sight;
-import io.kvorum.operator.observe.StatusText;
-import io.kvorum.operator.plan.Copies;
+import io.kvorum.operator.observe.ClusterView;
+import io.kvorum.operator.observe.StatusMapper;
+import io.kvorum.operator.plan.DataSafety;
 import io.kvorum.operator.plan.Decision;
-import io.kvorum.operator.plan.Desired;
-import io.kvorum.operator.plan.Health;
-import io.kvorum.operator.plan.Latches;
-import io.kvorum.operator.plan.Listed;
-import io.kvorum.operator.plan.Member;
-import io.kvorum.operator.plan.MemberRecord;
-import io.kvorum.operator.plan.Observed;
+import io.kvorum.operator.plan.DesiredState;
+import io.kvorum.operator.plan.MemberHealth;
+import io.kvorum.operator.plan.ClusterRecord;
+import io.kvorum.operator.plan.MemberListEntry;
+import io.kvorum.operator.plan.ObservedMember;
+import io.kvorum.operator.plan.StoreMemberRecord;
+import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.PodState;
-import io.kvorum.operator.plan.Reading;
+import io.kvorum.operator.plan.ReadResult;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Stall;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
-import io.kvorum.operator.plan.Window;
+import io.kvorum.operator.plan.MaintenanceWindow;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.PodTemplate;
-import io.kvorum.operator.pods.Settings;
-import io.kvorum.operator.tls.Encryption;
+import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.tls.TlsState;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -44,31 +44,31 @@ import org.jspecify.annotations.Nullable;
 /// The facts that every part of the status is derived from: voters, quorum, alarms and reachability.
 final class ClusterHealth {
 
-  private final Settings settings;
-  private final Sight sight;
-  private final Observed observed;
+  private final ClusterSettings settings;
+  private final ClusterView view;
+  private final ObservedState observed;
   private final StepResult result;
-  private final Latches latches;
+  private final ClusterRecord clusterRecord;
   private final @Nullable StoreClusterStatus previous;
-  private final List<Listed> list;
+  private final List<MemberListEntry> list;
   private final boolean listKnown;
-  private final int wellVoters;
+  private final int healthyVoters;
 
-  ClusterHealth(Settings settings, Sight sight, StepResult result, @Nullable StoreClusterStatus previous) {
+  ClusterHealth(ClusterSettings settings, ClusterView view, StepResult result, @Nullable StoreClusterStatus previous) {
     this.settings = settings;
-    this.sight = sight;
-    this.observed = sight.observed();
+    this.view = view;
+    this.observed = view.observed();
     this.result = result;
-    this.latches = result.step() instanceof Step.SaveLatches save ? save.latches() : observed.latches();
+    this.clusterRecord = result.step() instanceof Step.SaveClusterRecord save ? save.clusterRecord() : observed.clusterRecord();
     this.previous = previous;
-    this.list = observed.membership() instanceof Reading.Known<List<Listed>>(var known) ? known : List.of();
-    this.listKnown = observed.membership() instanceof Reading.Known<List<Listed>>;
-    this.wellVoters = (int) (observed.members().stream().filter(this::isWellVoter).count() + list.stream().filter(this::isWellForeigner).count());
+    this.list = observed.membership() instanceof ReadResult.Known<List<MemberListEntry>>(var known) ? known : List.of();
+    this.listKnown = observed.membership() instanceof ReadResult.Known<List<MemberListEntry>>;
+    this.healthyVoters = (int) (observed.members().stream().filter(this::isHealthyVoter).count() + list.stream().filter(this::isHealthyForeignVoter).count());
   }
 
-  Settings settings() { return settings; }
+  ClusterSettings settings() { return settings; }
 
-  Sight sight() { return sight; }
+  ClusterView view() { return view; }
 
   StepResult result() { return result; }
 
@@ -76,11 +76,11 @@ final class ClusterHealth {
   String doing() { return result.text(); }
 
   /// The cluster's record as it is after this step.
-  Latches latches() { return latches; }
+  ClusterRecord clusterRecord() { return clusterRecord; }
 
   boolean listKnown() { return listKnown; }
 
-  int wellVoters() { return wellVoters; }
+  int healthyVoters() { return healthyVoters; }
 
   int voters() {
     return (int) list.stream().filter(l -> !l.learner()).count();
@@ -91,13 +91,13 @@ final class ClusterHealth {
     return list.stream().filter(l -> !l.learner() && memberOf(l) != null).count();
   }
 
-  boolean quorumWell() {
-    return listKnown && voters() > 0 && wellVoters >= voters() / 2 + 1;
+  boolean hasQuorum() {
+    return listKnown && voters() > 0 && healthyVoters >= voters() / 2 + 1;
   }
 
   /// One that was removed a moment ago still answers as a voter.
-  boolean isWellVoter(Member member) {
-    return member.health() instanceof Health.Up up
+  boolean isHealthyVoter(ObservedMember member) {
+    return member.health() instanceof MemberHealth.Up up
         && !up.learner()
         && !up.leaderId().isEmpty()
         && (!listKnown
@@ -106,14 +106,14 @@ final class ClusterHealth {
                     entry -> entry.id().equals(up.memberId()) && member.equals(memberOf(entry))));
   }
 
-  private boolean isWellForeigner(Listed entry) {
+  private boolean isHealthyForeignVoter(MemberListEntry entry) {
     return memberOf(entry) == null
         && !entry.learner()
-        && entry.health() instanceof Health.Up up
+        && entry.health() instanceof MemberHealth.Up up
         && !up.leaderId().isEmpty();
   }
 
-  private @Nullable Member memberOf(Listed entry) {
+  private @Nullable ObservedMember memberOf(MemberListEntry entry) {
     return observed.members().stream()
         .filter(m ->
             entry.id().equals(m.record().memberId())
@@ -125,8 +125,8 @@ final class ClusterHealth {
   /// Whether the store may well serve, and only the operator does not see it: Kubernetes finds a
   /// quorum of the members ready.
   boolean isOutOfReach() {
-    long ready = observed.members().stream().filter(Member::isReady).count();
-    return !listKnown && latches.bootstrapped() && ready > observed.members().size() / 2;
+    long ready = observed.members().stream().filter(ObservedMember::isReady).count();
+    return !listKnown && clusterRecord.bootstrapped() && ready > observed.members().size() / 2;
   }
 
   String whyOutOfReach() {
@@ -134,34 +134,34 @@ final class ClusterHealth {
   }
 
   String whyUnknown() {
-    return observed.membership() instanceof Reading.Unknown<List<Listed>>(var why) ? why : "";
+    return observed.membership() instanceof ReadResult.Unknown<List<MemberListEntry>>(var why) ? why : "";
   }
 
   /// Why a member that Kubernetes finds ready does not answer the operator; empty if all do.
   String whyUnreachable() {
     return observed.members().stream()
-        .filter(member -> member.isReady() && member.health() instanceof Health.Silent)
+        .filter(member -> member.isReady() && member.health() instanceof MemberHealth.Silent)
         .findFirst()
         .map(member ->
             "Pod %s is ready, but the operator cannot reach it: %s"
-                .formatted(member.name(), ((Health.Silent) member.health()).why()))
+                .formatted(member.name(), ((MemberHealth.Silent) member.health()).why()))
         .orElse("");
   }
 
-  boolean wasWhole() {
+  boolean wasFullyFormed() {
     Condition before = before("Available");
     return before != null
         && !"Forming".equals(before.getReason())
         && !"Hibernated".equals(before.getReason());
   }
 
-  boolean isAsleep() {
+  boolean isHibernated() {
     return settings.replicas() == 0 && result.step() instanceof Step.Done;
   }
 
   List<String> alarms() {
     var alarms = new TreeSet<String>();
-    for (Sight.Details details : sight.details().values()) {
+    for (ClusterView.Details details : view.details().values()) {
       details.errors().stream()
           .filter(error -> error.contains("alarm:"))
           .forEach(error -> alarms.add(error.trim()));
@@ -174,17 +174,17 @@ final class ClusterHealth {
     return observed.members().stream()
         .filter(member -> member.pod() instanceof PodState.Present)
         .filter(member -> !hasTemplate(member, settings.desired().peerScheme()))
-        .map(Member::name)
+        .map(ObservedMember::name)
         .toList();
   }
 
-  boolean hasTemplate(Member member, Scheme peerScheme) {
+  boolean hasTemplate(ObservedMember member, Scheme peerScheme) {
     return member.pod() instanceof PodState.Present pod
         && pod.template().equals(settings.desired().templates().of(peerScheme));
   }
 
-  Sight.Details details(Member member) {
-    return sight.details().getOrDefault(member.name(), Sight.Details.NONE);
+  ClusterView.Details details(ObservedMember member) {
+    return view.details().getOrDefault(member.name(), ClusterView.Details.NONE);
   }
 
   @Nullable Condition before(String type) {

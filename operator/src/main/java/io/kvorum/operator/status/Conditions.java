@@ -3,28 +3,28 @@ package io.kvorum.operator.status;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.StoreClusterStatus;
-import io.kvorum.operator.observe.Sight;
-import io.kvorum.operator.observe.StatusText;
-import io.kvorum.operator.plan.Copies;
+import io.kvorum.operator.observe.ClusterView;
+import io.kvorum.operator.observe.StatusMapper;
+import io.kvorum.operator.plan.DataSafety;
 import io.kvorum.operator.plan.Decision;
-import io.kvorum.operator.plan.Desired;
-import io.kvorum.operator.plan.Health;
-import io.kvorum.operator.plan.Latches;
-import io.kvorum.operator.plan.Listed;
-import io.kvorum.operator.plan.Member;
-import io.kvorum.operator.plan.MemberRecord;
-import io.kvorum.operator.plan.Observed;
+import io.kvorum.operator.plan.DesiredState;
+import io.kvorum.operator.plan.MemberHealth;
+import io.kvorum.operator.plan.ClusterRecord;
+import io.kvorum.operator.plan.MemberListEntry;
+import io.kvorum.operator.plan.ObservedMember;
+import io.kvorum.operator.plan.StoreMemberRecord;
+import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.PodState;
-import io.kvorum.operator.plan.Reading;
+import io.kvorum.operator.plan.ReadResult;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Stall;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
-import io.kvorum.operator.plan.Window;
+import io.kvorum.operator.plan.MaintenanceWindow;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.PodTemplate;
-import io.kvorum.operator.pods.Settings;
-import io.kvorum.operator.tls.Encryption;
+import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.tls.TlsState;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -46,8 +46,8 @@ import org.jspecify.annotations.Nullable;
 final class Conditions {
 
   private final ClusterHealth cluster;
-  private final Settings settings;
-  private final Observed observed;
+  private final ClusterSettings settings;
+  private final ObservedState observed;
   private final Step step;
   private final MemberProblems members;
   private final StallDetector stalls;
@@ -56,7 +56,7 @@ final class Conditions {
   Conditions(ClusterHealth cluster, MemberProblems members) {
     this.cluster = cluster;
     this.settings = cluster.settings();
-    this.observed = cluster.sight().observed();
+    this.observed = cluster.view().observed();
     this.step = cluster.result().step();
     this.members = members;
     this.stalls = new StallDetector(cluster, members);
@@ -87,10 +87,10 @@ final class Conditions {
 
   /// The one word that somebody needs who looks at many clusters.
   String verdict() {
-    if (cluster.isAsleep()) {
+    if (cluster.isHibernated()) {
       return "Hibernated";
     }
-    if (!cluster.quorumWell() && cluster.wasWhole() && settings.replicas() > 0) {
+    if (!cluster.hasQuorum() && cluster.wasFullyFormed() && settings.replicas() > 0) {
       return cluster.isOutOfReach() ? "Unknown" : "Down";
     }
     if (stall().isPresent()) {
@@ -107,7 +107,7 @@ final class Conditions {
     return notReady()
         .map(trouble -> isNot("Ready", trouble.reason(), trouble.message()))
         .orElseGet(() ->
-            is("Ready", "AsDesired", "%d of %d members are healthy".formatted(cluster.wellVoters(), cluster.voters())));
+            is("Ready", "AsDesired", "%d of %d members are healthy".formatted(cluster.healthyVoters(), cluster.voters())));
   }
 
   private Optional<Problem> notReady() {
@@ -117,10 +117,10 @@ final class Conditions {
     if (cluster.isOutOfReach()) {
       return Optional.of(new Problem("Unreachable", whatIsWrong().orElse(cluster.whyOutOfReach())));
     }
-    if (!cluster.quorumWell()) {
+    if (!cluster.hasQuorum()) {
       return Optional.of(
           new Problem(
-              cluster.latches().bootstrapped() ? "NoQuorum" : "Forming", whatIsWrong().orElse(cluster.doing())));
+              cluster.clusterRecord().bootstrapped() ? "NoQuorum" : "Forming", whatIsWrong().orElse(cluster.doing())));
     }
     if (stall != null) {
       return stall();
@@ -128,18 +128,18 @@ final class Conditions {
     if (!cluster.alarms().isEmpty()) {
       return Optional.of(new Problem("Alarm", String.join("; ", cluster.alarms())));
     }
-    boolean whole = cluster.wellVoters() == cluster.voters() && cluster.ownVoters() == settings.replicas();
-    if (whole && cluster.latches().operation() == null && !cluster.behind().isEmpty()) {
+    boolean whole = cluster.healthyVoters() == cluster.voters() && cluster.ownVoters() == settings.replicas();
+    if (whole && cluster.clusterRecord().operation() == null && !cluster.behind().isEmpty()) {
       return Optional.of(new Problem("OlderTemplate", upToDate().getMessage()));
     }
-    if (!whole || cluster.latches().operation() != null) {
+    if (!whole || cluster.clusterRecord().operation() != null) {
       return Optional.of(new Problem("Changing", whatIsWrong().orElse(cluster.doing())));
     }
-    if (!cluster.sight().encryption().waiting().isEmpty()) {
-      return Optional.of(new Problem("NewCertificates", cluster.sight().encryption().waiting()));
+    if (!cluster.view().encryption().waiting().isEmpty()) {
+      return Optional.of(new Problem("NewCertificates", cluster.view().encryption().waiting()));
     }
     return observed.members().stream()
-        .filter(member -> cluster.isWellVoter(member) && !member.isReady())
+        .filter(member -> cluster.isHealthyVoter(member) && !member.isReady())
         .findFirst()
         .map(member -> new Problem("PodNotReady", "Pod %s is not ready".formatted(member.name())))
         .or(stalls::volumeGrows);
@@ -151,7 +151,7 @@ final class Conditions {
 
   /// True while the operator works on it and can go on by itself.
   private Condition reconciling() {
-    boolean atRest = notReady().isEmpty() || settings.desired().paused() || cluster.isAsleep();
+    boolean atRest = notReady().isEmpty() || settings.desired().paused() || cluster.isHibernated();
     return atRest || stall().isPresent()
         ? isNot("Reconciling", atRest ? "AtRest" : "Stalled", "no change is in progress")
         : is(
@@ -176,19 +176,19 @@ final class Conditions {
     if (settings.replicas() == 0) {
       return isNot("Available", "Hibernated", "spec.replicas is 0");
     }
-    if (!cluster.quorumWell() && cluster.isOutOfReach()) {
+    if (!cluster.hasQuorum() && cluster.isOutOfReach()) {
       return condition("Available", "Unknown", "Unreachable", cluster.whyOutOfReach());
     }
-    if (!cluster.quorumWell()) {
-      return cluster.latches().bootstrapped()
-          ? isNot("Available", cluster.wasWhole() ? "NoQuorum" : "Forming", cluster.doing())
+    if (!cluster.hasQuorum()) {
+      return cluster.clusterRecord().bootstrapped()
+          ? isNot("Available", cluster.wasFullyFormed() ? "NoQuorum" : "Forming", cluster.doing())
           : isNot("Available", "Forming", cluster.doing());
     }
-    if (!cluster.wasWhole() && cluster.wellVoters() < settings.replicas()) {
+    if (!cluster.wasFullyFormed() && cluster.healthyVoters() < settings.replicas()) {
       return isNot(
           "Available",
           "Forming",
-          "%d of %d members have joined as voters".formatted(cluster.wellVoters(), settings.replicas()));
+          "%d of %d members have joined as voters".formatted(cluster.healthyVoters(), settings.replicas()));
     }
     return stalls.writesRefused()
         .map(alarm -> isNot("Available", alarm.reason(), alarm.message()))
@@ -196,7 +196,7 @@ final class Conditions {
   }
 
   private Condition quorumHealthy() {
-    if (cluster.quorumWell()) {
+    if (cluster.hasQuorum()) {
       return is(
           "QuorumHealthy",
           "Quorum",
@@ -209,12 +209,12 @@ final class Conditions {
         ? isNot(
             "QuorumHealthy",
             "TooFewVoters",
-            "only %d of %d voters are healthy".formatted(cluster.wellVoters(), cluster.voters()))
+            "only %d of %d voters are healthy".formatted(cluster.healthyVoters(), cluster.voters()))
         : isNot("QuorumHealthy", "NoAnswer", cluster.whyUnknown());
   }
 
   private Condition progressing() {
-    Latches.Operation operation = cluster.latches().operation();
+    ClusterRecord.Operation operation = cluster.clusterRecord().operation();
     if (operation != null) {
       return is(
           "Progressing",
@@ -229,7 +229,7 @@ final class Conditions {
   private Condition degraded() {
     return members.troubles()
         .findFirst()
-        .or(() -> stall().filter(_ -> !cluster.quorumWell() && settings.replicas() > 0))
+        .or(() -> stall().filter(_ -> !cluster.hasQuorum() && settings.replicas() > 0))
         .map(trouble -> is("Degraded", trouble.reason(), trouble.message()))
         .orElseGet(() -> isNot("Degraded", "AllWell", "no member has a problem"));
   }
@@ -240,14 +240,14 @@ final class Conditions {
       return is("MembersUpToDate", "SameTemplate", "all Pods match the spec");
     }
     String pods = "Pods " + String.join(", ", behind);
-    return Window.isOpen(settings.desired().maintenanceWindows(), observed.now())
+    return MaintenanceWindow.isOpen(settings.desired().maintenanceWindows(), observed.now())
         ? isNot("MembersUpToDate", "OlderTemplate", pods)
         : isNot("MembersUpToDate", "Waiting", pods + " are waiting for a maintenance window (spec.maintenanceWindows)");
   }
 
   private Condition clusterId() {
-    for (Member member : observed.members()) {
-      if (member.health() instanceof Health.WrongCluster(var id)) {
+    for (ObservedMember member : observed.members()) {
+      if (member.health() instanceof MemberHealth.WrongCluster(var id)) {
         return isNot(
             "ClusterIDConsistent",
             "OtherCluster",
@@ -275,8 +275,8 @@ final class Conditions {
   /// What only the operator can judge of the spec.
   private Condition specAccepted() {
     long wanted = settings.desired().volumeBytes();
-    for (Member member : observed.members()) {
-      if (member.volume() instanceof Reading.Known<VolumeState>(VolumeState.Present volume)
+    for (ObservedMember member : observed.members()) {
+      if (member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
           && volume.bytes() > wanted) {
         return isNot(
             "SpecAccepted",
@@ -306,7 +306,7 @@ final class Conditions {
   }
 
   private Condition certificatesReady() {
-    Encryption tls = cluster.sight().encryption();
+    TlsState tls = cluster.view().encryption();
     if (!tls.fault().isEmpty()) {
       return isNot("CertificatesReady", "Unusable", tls.fault());
     }
@@ -321,9 +321,9 @@ final class Conditions {
   private Condition survivesZoneLoss() {
     var zones = new TreeMap<String, Integer>();
     observed.members().stream()
-        .filter(cluster::isWellVoter)
+        .filter(cluster::isHealthyVoter)
         .forEach(member -> zones.merge(member.zone(), 1, Integer::sum));
-    if (!cluster.quorumWell() || zones.isEmpty() || zones.containsKey("")) {
+    if (!cluster.hasQuorum() || zones.isEmpty() || zones.containsKey("")) {
       return condition(
           "SurvivesZoneLoss",
           "Unknown",
@@ -333,7 +333,7 @@ final class Conditions {
               : "not every voter runs on a node with the label " + PodTemplate.ZONE);
     }
     var fullest = Collections.max(zones.entrySet(), Map.Entry.comparingByValue());
-    return cluster.wellVoters() - fullest.getValue() > cluster.voters() / 2
+    return cluster.healthyVoters() - fullest.getValue() > cluster.voters() / 2
         ? is("SurvivesZoneLoss", "Spread", "the cluster keeps quorum if any one zone fails")
         : isNot(
             "SurvivesZoneLoss",
@@ -342,7 +342,7 @@ final class Conditions {
                 .formatted(fullest.getKey(), fullest.getValue(), cluster.voters()));
   }
 
-  private static boolean isOnUnknownNode(Member member) {
+  private static boolean isOnUnknownNode(ObservedMember member) {
     return member.pod() instanceof PodState.Present pod && pod.node() == PodState.NodeState.UNKNOWN;
   }
 

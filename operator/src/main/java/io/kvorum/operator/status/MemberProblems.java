@@ -3,28 +3,28 @@ package io.kvorum.operator.status;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.StoreClusterStatus;
-import io.kvorum.operator.observe.Sight;
-import io.kvorum.operator.observe.StatusText;
-import io.kvorum.operator.plan.Copies;
+import io.kvorum.operator.observe.ClusterView;
+import io.kvorum.operator.observe.StatusMapper;
+import io.kvorum.operator.plan.DataSafety;
 import io.kvorum.operator.plan.Decision;
-import io.kvorum.operator.plan.Desired;
-import io.kvorum.operator.plan.Health;
-import io.kvorum.operator.plan.Latches;
-import io.kvorum.operator.plan.Listed;
-import io.kvorum.operator.plan.Member;
-import io.kvorum.operator.plan.MemberRecord;
-import io.kvorum.operator.plan.Observed;
+import io.kvorum.operator.plan.DesiredState;
+import io.kvorum.operator.plan.MemberHealth;
+import io.kvorum.operator.plan.ClusterRecord;
+import io.kvorum.operator.plan.MemberListEntry;
+import io.kvorum.operator.plan.ObservedMember;
+import io.kvorum.operator.plan.StoreMemberRecord;
+import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.PodState;
-import io.kvorum.operator.plan.Reading;
+import io.kvorum.operator.plan.ReadResult;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Stall;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
-import io.kvorum.operator.plan.Window;
+import io.kvorum.operator.plan.MaintenanceWindow;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.PodTemplate;
-import io.kvorum.operator.pods.Settings;
-import io.kvorum.operator.tls.Encryption;
+import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.tls.TlsState;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -52,25 +52,25 @@ final class MemberProblems {
   private static final Duration RESTART_LIMIT = Duration.ofMinutes(2);
 
   private final ClusterHealth cluster;
-  private final Settings settings;
-  private final Observed observed;
+  private final ClusterSettings settings;
+  private final ObservedState observed;
 
   MemberProblems(ClusterHealth cluster) {
     this.cluster = cluster;
     this.settings = cluster.settings();
-    this.observed = cluster.sight().observed();
+    this.observed = cluster.view().observed();
   }
 
   Stream<Problem> troubles() {
     return observed.members().stream().flatMap(member -> trouble(member).stream());
   }
 
-  private Optional<Problem> trouble(Member member) {
+  private Optional<Problem> trouble(ObservedMember member) {
     // The operator itself deletes the claims of those who left or never joined.
     boolean belongs =
-        member.record().phase() != MemberRecord.Phase.GONE
+        member.record().phase() != StoreMemberRecord.Phase.GONE
             && (member.seed() || member.record().memberId() != null);
-    if (belongs && Copies.isDoomed(member)) {
+    if (belongs && DataSafety.losesVolumeWithPod(member)) {
       return Optional.of(
           new Problem(
               "VolumeDeleted",
@@ -93,7 +93,7 @@ final class MemberProblems {
   }
 
   /// Records are not kept up without a quorum, nor while the cluster is paused.
-  private Optional<Problem> troubleOfVoter(Member member) {
+  private Optional<Problem> troubleOfVoter(ObservedMember member) {
     if (isCutOff(member)) {
       return Optional.of(new Problem("NoLeader", message(member, "it has no leader")));
     }
@@ -110,18 +110,18 @@ final class MemberProblems {
 
   /// Its Pod is not ready either, so this is more than an election. Where others are down, they are
   /// the trouble.
-  private boolean isCutOff(Member member) {
+  private boolean isCutOff(ObservedMember member) {
     return member.isCutOff()
         && !isPlanned(member)
-        && (cluster.listKnown() || observed.members().stream().allMatch(Member::answers));
+        && (cluster.listKnown() || observed.members().stream().allMatch(ObservedMember::answers));
   }
 
   /// A member that sleeps is down, and one that wakes or is renewed for a moment: no trouble.
-  private boolean isPlanned(Member member) {
-    Latches.Operation operation = cluster.latches().operation();
+  private boolean isPlanned(ObservedMember member) {
+    ClusterRecord.Operation operation = cluster.clusterRecord().operation();
     boolean renewed =
         operation != null
-            && operation.kind() == Latches.Kind.UPDATE_MEMBER
+            && operation.kind() == ClusterRecord.Kind.UPDATE_MEMBER
             && operation.target().equals(member.name());
     boolean onItsWay =
         renewed
@@ -129,28 +129,28 @@ final class MemberProblems {
                 && observed
                     .now()
                     .isBefore(Objects.requireNonNull(operation).startedAt().plus(RESTART_LIMIT))
-            : !cluster.wasWhole() && !isLate(member) && Copies.dataIsThere(member);
+            : !cluster.wasFullyFormed() && !isLate(member) && DataSafety.dataIsThere(member);
     return settings.replicas() == 0 || (onItsWay && !hasFailed(member));
   }
 
   /// One that takes its time to start is no trouble yet. One that is not announced to the store
   /// cannot run, unless the cluster is to be formed with it.
-  private boolean cannotStart(Member member) {
+  private boolean cannotStart(ObservedMember member) {
     boolean mayRun = member.seed() || member.record().memberId() != null;
     return !member.answers() && ((hasFailed(member) && mayRun) || isLate(member));
   }
 
-  private static boolean hasFailed(Member member) {
+  private static boolean hasFailed(ObservedMember member) {
     return member.pod() instanceof PodState.Present pod
         && (pod.restarts() > 0 || pod.trouble() != PodState.Trouble.NONE);
   }
 
-  private boolean isLate(Member member) {
+  private boolean isLate(ObservedMember member) {
     return !cluster.details(member).trouble().isEmpty()
         || observed.now().minus(START_LIMIT).isAfter(cluster.details(member).since());
   }
 
-  String message(Member member, String why) {
+  String message(ObservedMember member, String why) {
     if (member.pod() instanceof PodState.Absent) {
       return "%s: %s".formatted(member.name(), why);
     }
@@ -159,8 +159,8 @@ final class MemberProblems {
     return "Pod %s: %s; %s".formatted(member.name(), why, more);
   }
 
-  private String reason(Member member) {
-    if (!member.answers() && Copies.hasLostData(member)) {
+  private String reason(ObservedMember member) {
+    if (!member.answers() && DataSafety.hasLostData(member)) {
       return "DataGone";
     }
     return switch (member.pod()) {
@@ -178,8 +178,8 @@ final class MemberProblems {
     };
   }
 
-  private String reasonWithoutTrouble(Member member, PodState.Present pod) {
-    if (pod.life() == PodState.Life.PENDING && !cluster.details(member).trouble().isEmpty()) {
+  private String reasonWithoutTrouble(ObservedMember member, PodState.Present pod) {
+    if (pod.phase() == PodState.Phase.PENDING && !cluster.details(member).trouble().isEmpty()) {
       return "CannotStart";
     }
     return pod.restarts() > 0 ? "Restarting" : "NotAnswering";

@@ -3,28 +3,28 @@ package io.kvorum.operator.status;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.StoreClusterStatus;
-import io.kvorum.operator.observe.Sight;
-import io.kvorum.operator.observe.StatusText;
-import io.kvorum.operator.plan.Copies;
+import io.kvorum.operator.observe.ClusterView;
+import io.kvorum.operator.observe.StatusMapper;
+import io.kvorum.operator.plan.DataSafety;
 import io.kvorum.operator.plan.Decision;
-import io.kvorum.operator.plan.Desired;
-import io.kvorum.operator.plan.Health;
-import io.kvorum.operator.plan.Latches;
-import io.kvorum.operator.plan.Listed;
-import io.kvorum.operator.plan.Member;
-import io.kvorum.operator.plan.MemberRecord;
-import io.kvorum.operator.plan.Observed;
+import io.kvorum.operator.plan.DesiredState;
+import io.kvorum.operator.plan.MemberHealth;
+import io.kvorum.operator.plan.ClusterRecord;
+import io.kvorum.operator.plan.MemberListEntry;
+import io.kvorum.operator.plan.ObservedMember;
+import io.kvorum.operator.plan.StoreMemberRecord;
+import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.PodState;
-import io.kvorum.operator.plan.Reading;
+import io.kvorum.operator.plan.ReadResult;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Stall;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
-import io.kvorum.operator.plan.Window;
+import io.kvorum.operator.plan.MaintenanceWindow;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.PodTemplate;
-import io.kvorum.operator.pods.Settings;
-import io.kvorum.operator.tls.Encryption;
+import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.tls.TlsState;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -56,14 +56,14 @@ final class StallDetector {
           "Unschedulable", "ImagePull", "Configuration", "OutOfMemory", "Sidecar", "CannotStart");
 
   private final ClusterHealth cluster;
-  private final Settings settings;
-  private final Observed observed;
+  private final ClusterSettings settings;
+  private final ObservedState observed;
   private final MemberProblems members;
 
   StallDetector(ClusterHealth cluster, MemberProblems members) {
     this.cluster = cluster;
     this.settings = cluster.settings();
-    this.observed = cluster.sight().observed();
+    this.observed = cluster.view().observed();
     this.members = members;
   }
 
@@ -80,11 +80,11 @@ final class StallDetector {
 
   /// What Kubernetes does not take.
   Optional<Problem> refusal() {
-    if (!cluster.sight().encryption().fault().isEmpty()) {
-      return Optional.of(new Problem("Certificates", cluster.sight().encryption().fault()));
+    if (!cluster.view().encryption().fault().isEmpty()) {
+      return Optional.of(new Problem("Certificates", cluster.view().encryption().fault()));
     }
     String pod = observed.refused().pod();
-    if (!pod.isEmpty() && cluster.sight().encryption().usable()) {
+    if (!pod.isEmpty() && cluster.view().encryption().usable()) {
       return Optional.of(
           new Problem(
               "PodRefused",
@@ -97,11 +97,11 @@ final class StallDetector {
 
   private Optional<Problem> volumesOfAnother() {
     boolean undecided =
-        (settings.desired().existingVolumes() == Desired.ExistingVolumes.UNDECIDED
-                || (settings.desired().existingVolumes() == Desired.ExistingVolumes.ADOPT
+        (settings.desired().existingVolumes() == DesiredState.ExistingVolumes.UNDECIDED
+                || (settings.desired().existingVolumes() == DesiredState.ExistingVolumes.ADOPT
                     && observed.leftovers().earlier().areSeveral()))
             && observed.members().isEmpty()
-            && !cluster.latches().bootstrapped();
+            && !cluster.clusterRecord().bootstrapped();
     return undecided && !observed.existingVolumes().isEmpty()
         ? Optional.of(new Problem("VolumesExist", cluster.doing()))
         : Optional.empty();
@@ -111,7 +111,7 @@ final class StallDetector {
   Optional<Problem> writesRefused() {
     boolean corrupt =
         cluster.alarms().stream().anyMatch(alarm -> alarm.contains("CORRUPT"))
-            && (settings.upstreamEtcd() || cluster.wellVoters() == cluster.voters());
+            && (settings.upstreamEtcd() || cluster.healthyVoters() == cluster.voters());
     return corrupt
         ? Optional.of(
             new Problem(
@@ -156,7 +156,7 @@ final class StallDetector {
     boolean overdue =
         (stalled != null && reason.equals(stalled.getReason()))
             || (hasLasted("Reconciling", "False") && hasLasted("QuorumHealthy", "True"));
-    if (!overdue || cluster.quorumWell() || settings.replicas() == 0) {
+    if (!overdue || cluster.hasQuorum() || settings.replicas() == 0) {
       return Optional.empty();
     }
     return Optional.of(
@@ -171,7 +171,7 @@ final class StallDetector {
   Optional<Problem> volumeGrows() {
     return observed.members().stream()
         .filter(member ->
-            member.volume() instanceof Reading.Known<VolumeState>(VolumeState.Present claim)
+            member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present claim)
                 && claim.capacity() > 0
                 && claim.capacity() < settings.desired().volumeBytes())
         .findFirst()

@@ -7,7 +7,7 @@ public final class StoreException extends RuntimeException {
 
   private final boolean answered;
 
-  StoreException(String operation, Endpoint endpoint, String why, boolean answered) {
+  StoreException(String operation, MemberEndpoint endpoint, String why, boolean answered) {
     super("%s at %s:%d: %s".formatted(operation, endpoint.address(), endpoint.port(), why));
     this.answered = answered;
   }

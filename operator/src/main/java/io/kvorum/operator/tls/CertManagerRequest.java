@@ -8,7 +8,7 @@ import io.kvorum.crds.TlsPlaneSpec;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.Plane;
-import io.kvorum.operator.pods.Settings;
+import io.kvorum.operator.pods.ClusterSettings;
 import java.net.HttpURLConnection;
 import java.security.cert.CertificateException;
 import java.util.List;
@@ -34,7 +34,7 @@ final class CertManagerRequest {
   /// @param name of the Certificate and of its Secret
   static void ask(
       KubernetesClient client,
-      Settings settings,
+      ClusterSettings settings,
       Plane plane,
       TlsPlaneSpec.IssuerRef issuer,
       String name)

@@ -2,7 +2,7 @@ package io.kvorum.operator.tls;
 
 import io.kvorum.node.net.tls.KeyMatch;
 import io.kvorum.node.net.tls.Trust;
-import io.kvorum.operator.store.Endpoint.Certificates;
+import io.kvorum.operator.store.MemberEndpoint.Certificates;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;

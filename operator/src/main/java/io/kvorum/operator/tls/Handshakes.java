@@ -5,7 +5,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.node.net.tls.Trust;
 import io.kvorum.operator.pods.Plane;
 import io.kvorum.operator.pods.PodTemplate;
-import io.kvorum.operator.store.Endpoint.Certificates;
+import io.kvorum.operator.store.MemberEndpoint.Certificates;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;

@@ -1,7 +1,7 @@
 package io.kvorum.operator.tls;
 
 import io.kvorum.node.net.tls.Pem;
-import io.kvorum.operator.store.Endpoint.Certificates;
+import io.kvorum.operator.store.MemberEndpoint.Certificates;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.List;

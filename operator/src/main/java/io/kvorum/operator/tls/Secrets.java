@@ -6,8 +6,8 @@ import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Labels;
-import io.kvorum.operator.pods.Settings;
-import io.kvorum.operator.store.Endpoint.Certificates;
+import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.store.MemberEndpoint.Certificates;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
 import java.util.Base64;
@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
 public final class Secrets {
 
   private final KubernetesClient client;
-  private final Settings settings;
+  private final ClusterSettings settings;
 
   /// As they were read: a Secret is written only over the version that was decided on.
   private final Map<String, Optional<Secret>> seen = new HashMap<>();
 
-  public Secrets(KubernetesClient client, Settings settings) {
+  public Secrets(KubernetesClient client, ClusterSettings settings) {
     this.client = client;
     this.settings = settings;
   }
@@ -59,7 +59,7 @@ public final class Secrets {
   }
 
   /// What an earlier cluster of the same name left counts as this one's: its members may still run.
-  static void requireOwn(Settings settings, @Nullable HasMetadata there)
+  static void requireOwn(ClusterSettings settings, @Nullable HasMetadata there)
       throws CertificateException {
     if (there != null
         && !ClusterObjects.isOwn(settings, there)

@@ -13,7 +13,7 @@ import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.Labels;
-import io.kvorum.operator.pods.Settings;
+import io.kvorum.operator.pods.ClusterSettings;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -25,8 +25,8 @@ final class OwnershipTest {
   @SuppressWarnings("NullAway.Init") // The extension fills it in.
   private KubernetesClient client;
 
-  private Settings cluster(String onClusterDelete) {
-    return Settings.of(
+  private ClusterSettings cluster(String onClusterDelete) {
+    return ClusterSettings.of(
         Serialization.unmarshal(
             """
             metadata: {name: demo, namespace: default, uid: u1, finalizers: [%s, other/one]}
@@ -36,7 +36,7 @@ final class OwnershipTest {
             StoreCluster.class));
   }
 
-  private void create(Settings settings) {
+  private void create(ClusterSettings settings) {
     var cluster = new StoreCluster();
     cluster.getMetadata().setName("demo");
     cluster.getMetadata().setNamespace("default");
@@ -62,7 +62,7 @@ final class OwnershipTest {
   }
 
   /// As operators did that let a living cluster own its volumes.
-  private void own(Settings settings) {
+  private void own(ClusterSettings settings) {
     for (PersistentVolumeClaim claim : claims()) {
       claim.getMetadata().setOwnerReferences(List.of(ClusterObjects.owner(settings)));
       client.resource(claim).update();
@@ -83,7 +83,7 @@ final class OwnershipTest {
 
   @Test
   void livingCluster_ownsNoVolume() {
-    Settings settings = cluster("Delete");
+    ClusterSettings settings = cluster("Delete");
     create(settings);
     assertThat(owned()).isEmpty();
 
@@ -99,7 +99,7 @@ final class OwnershipTest {
   void volumesStay_whenThePolicyWasChangedToRetainAMomentBefore() {
     create(cluster("Delete"));
     own(cluster("Delete"));
-    new Ownership(client, _ -> {}).letGo(cluster("Retain"));
+    new Ownership(client, _ -> {}).finalizeDeletion(cluster("Retain"));
     assertThat(owned()).isEmpty();
     assertThat(finalizers()).containsExactly("other/one");
   }
@@ -108,14 +108,14 @@ final class OwnershipTest {
   void volumesStillGo_whenAStaleCacheShowsTheDeletionAgain() {
     create(cluster("Delete"));
     var ownership = new Ownership(client, _ -> {});
-    ownership.letGo(cluster("Delete"));
+    ownership.finalizeDeletion(cluster("Delete"));
     var gone = client.resources(StoreCluster.class).inNamespace("default").withName("demo");
     StoreCluster last = gone.get();
     last.getMetadata().setFinalizers(List.of());
     client.resource(last).update();
     gone.delete();
 
-    ownership.letGo(cluster("Delete"));
+    ownership.finalizeDeletion(cluster("Delete"));
 
     assertThat(owned()).containsExactlyInAnyOrder("demo-1", "demo-2");
   }
@@ -124,7 +124,7 @@ final class OwnershipTest {
   void volumesGo_whenThePolicyWasChangedToDeleteAMomentBefore() {
     create(cluster("Retain"));
     client.resource(record()).create();
-    new Ownership(client, _ -> {}).letGo(cluster("Delete"));
+    new Ownership(client, _ -> {}).finalizeDeletion(cluster("Delete"));
     assertThat(owned()).hasSize(2);
     assertThat(finalizers()).containsExactly("other/one");
   }
@@ -135,7 +135,7 @@ final class OwnershipTest {
     client
         .resource(ClusterObjects.volume(cluster("Retain"), "demo-1-backup", 1, Scheme.HTTP))
         .create();
-    new Ownership(client, _ -> {}).letGo(cluster("Delete"));
+    new Ownership(client, _ -> {}).finalizeDeletion(cluster("Delete"));
     assertThat(owned()).containsExactlyInAnyOrder("demo-1", "demo-2");
   }
 
@@ -145,14 +145,14 @@ final class OwnershipTest {
     StoreMember orphan = record();
     orphan.getMetadata().setOwnerReferences(List.of());
     client.resource(orphan).create();
-    new Ownership(client, _ -> {}).letGo(cluster("Delete"));
+    new Ownership(client, _ -> {}).finalizeDeletion(cluster("Delete"));
     assertThat(owned()).isEmpty();
     assertThat(finalizers()).containsExactly("other/one");
   }
 
   @Test
   void recordAndItsVolume_getTheirLabelsBack() {
-    Settings settings = cluster("Retain");
+    ClusterSettings settings = cluster("Retain");
     PersistentVolumeClaim claim = ClusterObjects.volume(settings, "demo-1", 1, Scheme.HTTP);
     claim.getMetadata().setLabels(Map.of());
     String uid = client.resource(claim).create().getMetadata().getUid();
@@ -175,11 +175,11 @@ final class OwnershipTest {
 
   @Test
   void inherit_takesWhatOneEarlierClusterLeft_andNothingElse() {
-    Settings before = cluster("Retain");
-    Settings now = new Settings(before.naming(), "u2", before.spec());
+    ClusterSettings before = cluster("Retain");
+    ClusterSettings now = new ClusterSettings(before.naming(), "u2", before.spec());
     create(before);
     client.resource(ClusterObjects.clientService(before)).create();
-    Settings other = new Settings(before.naming(), "u0", before.spec());
+    ClusterSettings other = new ClusterSettings(before.naming(), "u0", before.spec());
     client.resource(ClusterObjects.volume(other, "demo-3", 1, Scheme.HTTP)).create();
     new Ownership(client, _ -> {}).inherit(now);
     assertThat(claims())

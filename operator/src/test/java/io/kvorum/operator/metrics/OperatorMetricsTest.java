@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.kvorum.crds.StoreClusterStatus;
-import io.kvorum.operator.act.Outcome;
+import io.kvorum.operator.act.StepOutcome;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.pods.Plane;
 import io.kvorum.testkit.ProjectRoot;
@@ -25,7 +25,7 @@ final class OperatorMetricsTest {
 
   private static final ResourceID DEMO = new ResourceID("demo", "shop");
   private static final Step WAIT = new Step.Wait("");
-  private static final Outcome NOTHING = new Outcome.Nothing();
+  private static final StepOutcome NOTHING = new StepOutcome.Nothing();
   private static final String AT_REST = "verdict: Healthy\nlastOperationID: 1";
   private static final String GROWING =
       """
@@ -50,7 +50,7 @@ final class OperatorMetricsTest {
         Map.of(Plane.PEER, Instant.ofEpochSecond(900)));
   }
 
-  private void reconcile(String status, Step step, Outcome outcome) {
+  private void reconcile(String status, Step step, StepOutcome outcome) {
     metrics.reconciled(DEMO, figures(status, false), step, outcome);
   }
 
@@ -104,8 +104,8 @@ final class OperatorMetricsTest {
     reconcile(AT_REST, WAIT, NOTHING);
     assertThat(demo()).contains("kvorum_operator_steps_total{step=\"Promote\"} 0.0");
 
-    reconcile(GROWING, promote, new Outcome.NotMade("not in sync"));
-    reconcile(GROWING, promote, new Outcome.Made());
+    reconcile(GROWING, promote, new StepOutcome.NotMade("not in sync"));
+    reconcile(GROWING, promote, new StepOutcome.Made());
 
     assertThat(demo())
         .filteredOn(line -> line.contains("_total") && !line.endsWith(" 0.0"))

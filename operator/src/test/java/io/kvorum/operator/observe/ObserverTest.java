@@ -19,18 +19,18 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
-import io.kvorum.operator.plan.Health;
+import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.Naming;
-import io.kvorum.operator.plan.Observed;
+import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.PodState;
-import io.kvorum.operator.plan.Reading;
+import io.kvorum.operator.plan.ReadResult;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
 import io.kvorum.operator.pods.ClusterObjects;
-import io.kvorum.operator.pods.Settings;
-import io.kvorum.operator.store.Stores;
-import io.kvorum.operator.tls.Encryption;
+import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.store.AdminClient;
+import io.kvorum.operator.tls.TlsState;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,27 +72,27 @@ final class ObserverTest {
 
   private static StoreMember recordOf(String uid) {
     return ClusterObjects.record(
-        Settings.of(cluster(uid)), new Step.CreateRecord("demo-1", 1, true, "http://x", ""));
+        ClusterSettings.of(cluster(uid)), new Step.CreateRecord("demo-1", 1, true, "http://x", ""));
   }
 
   private static PersistentVolumeClaim volumeOf(String uid) {
     PersistentVolumeClaim volume =
-        ClusterObjects.volume(Settings.of(cluster(uid)), "demo-1", 1, Scheme.HTTP);
+        ClusterObjects.volume(ClusterSettings.of(cluster(uid)), "demo-1", 1, Scheme.HTTP);
     volume.getMetadata().setUid("claim");
     return volume;
   }
 
-  private Observed look() {
-    try (var stores = new Stores()) {
+  private ObservedState look() {
+    try (var stores = new AdminClient()) {
       var observer =
           new Observer(
               client,
               new Caches(),
               new MemberCalls(client, stores),
-              new Applied(),
+              new AppliedObjects(),
               Clock.systemUTC());
       return observer
-          .observe(cluster("now"), Settings.of(cluster("now")), Encryption.NONE, Map.of())
+          .observe(cluster("now"), ClusterSettings.of(cluster("now")), TlsState.NONE, Map.of())
           .observed();
     }
   }
@@ -106,7 +106,7 @@ final class ObserverTest {
         .withPath(CLAIM)
         .andReturn(500, new StatusBuilder().withCode(500).withMessage("later").build())
         .always();
-    assertThat(look().members().getFirst().volume()).isInstanceOf(Reading.Unknown.class);
+    assertThat(look().members().getFirst().volume()).isInstanceOf(ReadResult.Unknown.class);
   }
 
   @Test
@@ -114,7 +114,7 @@ final class ObserverTest {
     cached.add(recordOf("now"));
     Pod pod =
         ClusterObjects.pod(
-            new Settings(
+            new ClusterSettings(
                 new Naming("demo", "default"),
                 "now",
                 Serialization.unmarshal("tls: {}", StoreClusterSpec.class)),
@@ -133,7 +133,7 @@ final class ObserverTest {
         .withPath("/api/v1/namespaces/default/secrets/demo-client-bundle")
         .andReturn(403, new StatusBuilder().withCode(403).withMessage("forbidden").build())
         .always();
-    assertThat(look().members().getFirst().health()).isEqualTo(new Health.Silent("forbidden"));
+    assertThat(look().members().getFirst().health()).isEqualTo(new MemberHealth.Silent("forbidden"));
   }
 
   @Test
@@ -141,7 +141,7 @@ final class ObserverTest {
     cached.add(recordOf("now"));
     server.expect().get().withPath(CLAIM).andReturn(200, volumeOf("now")).always();
     assertThat(look().members().getFirst().volume())
-        .isEqualTo(new Reading.Known<>(new VolumeState.Present("claim", false, false, 1, 0)));
+        .isEqualTo(new ReadResult.Known<>(new VolumeState.Present("claim", false, false, 1, 0)));
   }
 
   @Test
@@ -151,7 +151,7 @@ final class ObserverTest {
     other.getMetadata().setLabels(Map.of());
     server.expect().get().withPath(CLAIM).andReturn(200, other).always();
     assertThat(look().members().getFirst().volume())
-        .isEqualTo(new Reading.Known<>(new VolumeState.Foreign()));
+        .isEqualTo(new ReadResult.Known<>(new VolumeState.Foreign()));
   }
 
   @Test
@@ -159,15 +159,15 @@ final class ObserverTest {
     StoreMember record = recordOf("before");
     cached.add(record);
     cached.add(volumeOf("before"));
-    Observed ending = look();
+    ObservedState ending = look();
     assertThat(ending.members()).isEmpty();
     assertThat(ending.leftovers().earlier())
         .isEqualTo(
-            new Observed.Earlier(List.of("StoreMember demo-1"), false, List.of(List.of("demo-1"))));
+            new ObservedState.Earlier(List.of("StoreMember demo-1"), false, List.of(List.of("demo-1"))));
 
     record.getMetadata().setOwnerReferences(List.of());
     assertThat(look().leftovers().earlier())
-        .isEqualTo(new Observed.Earlier(List.of(), true, List.of(List.of("demo-1"))));
+        .isEqualTo(new ObservedState.Earlier(List.of(), true, List.of(List.of("demo-1"))));
   }
 
   @Test
@@ -181,7 +181,7 @@ final class ObserverTest {
   }
 
   /// What informers would hold.
-  private final class Caches implements ClusterState {
+  private final class Caches implements ObjectCache {
 
     private <T extends HasMetadata> List<T> all(Class<T> type) {
       return cached.stream().filter(type::isInstance).map(type::cast).toList();

@@ -1,6 +1,6 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.plan.Observed.BootstrapState;
+import io.kvorum.operator.plan.ObservedState.BootstrapState;
 import io.kvorum.operator.plan.PodState.NodeState;
 import io.kvorum.operator.plan.PodState.Role;
 import java.time.Duration;
@@ -102,14 +102,14 @@ final class FakeKubernetes {
   }
 
   /// A StoreMember.
-  record Recorded(int serial, boolean seed, Instant createdAt, MemberRecord record) {}
+  record Recorded(int serial, boolean seed, Instant createdAt, StoreMemberRecord record) {}
 
   final TreeMap<String, Pod> pods = new TreeMap<>();
   final TreeMap<String, Volume> volumes = new TreeMap<>();
   final TreeMap<String, Recorded> records = new TreeMap<>();
 
   /// The StoreOperations by name, in the order of their creation; finished ones too.
-  final Map<String, Request> requests = new LinkedHashMap<>();
+  final Map<String, OperationRequest> requests = new LinkedHashMap<>();
 
   final Map<Integer, Instant> deadNodes = new HashMap<>();
 
@@ -139,7 +139,7 @@ final class FakeKubernetes {
   boolean clientService;
   OptionalInt budget = OptionalInt.empty();
   BootstrapState bootstrapState = BootstrapState.ABSENT;
-  Latches latches = Latches.NONE;
+  ClusterRecord clusterRecord = ClusterRecord.NONE;
   long latchesVersion;
   private int uids;
 
@@ -161,7 +161,7 @@ final class FakeKubernetes {
     clientService = false;
     budget = OptionalInt.empty();
     bootstrapState = BootstrapState.ABSENT;
-    latches = Latches.NONE;
+    clusterRecord = ClusterRecord.NONE;
     latchesVersion++;
   }
 

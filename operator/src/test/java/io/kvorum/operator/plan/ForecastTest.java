@@ -2,7 +2,7 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.act.Events;
+import io.kvorum.operator.act.EventRecorder;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/// A forecast names the steps that the operator then takes. They are taken in a [World], which
+/// A forecast names the steps that the operator then takes. They are taken in a [ClusterSimulation], which
 /// shares no code with the forecast's model: there Pods take time, and the store refuses steps.
 final class ForecastTest {
 
@@ -23,7 +23,7 @@ final class ForecastTest {
     Seeds.forEach(
         SEEDS,
         random -> {
-          var world = new World(random.nextInt(1, 6), random.nextBoolean());
+          var world = new ClusterSimulation(random.nextInt(1, 6), random.nextBoolean());
           requireForecastComesTrue(world);
           for (int round = 2; round < 6; round++) {
             edit(world, random, "t" + round);
@@ -33,23 +33,23 @@ final class ForecastTest {
         });
   }
 
-  private static void edit(World world, RandomGenerator random, String template) {
+  private static void edit(ClusterSimulation world, RandomGenerator random, String template) {
     var members = List.copyOf(world.kubernetes.records.keySet());
     String member = members.get(random.nextInt(members.size()));
-    var templates = new Desired.Templates(template, template + "s");
+    var templates = new DesiredState.Templates(template, template + "s");
     switch (random.nextInt(7)) {
       case 0, 1 -> world.scale(random.nextInt(1, 6));
       case 2 -> world.use(world.desired.peerScheme(), templates);
       case 3 -> world.use(Scheme.HTTPS, templates);
       case 4 -> world.grow(world.desired.volumeBytes() + 10);
-      case 5 -> world.ask(Request.Type.MOVE_LEADER, member);
-      default -> world.ask(Request.Type.REPLACE_MEMBER, member);
+      case 5 -> world.ask(OperationRequest.Type.MOVE_LEADER, member);
+      default -> world.ask(OperationRequest.Type.REPLACE_MEMBER, member);
     }
   }
 
   @Test
   void forecast_withALostNode_isWhatHappens() {
-    var world = new World(3, false);
+    var world = new ClusterSimulation(3, false);
     carryOut(world);
     world.kubernetes.deadNodes.put(
         Objects.requireNonNull(world.kubernetes.pods.get("demo-2")).node, world.now);
@@ -60,7 +60,7 @@ final class ForecastTest {
 
   @Test
   void forecast_ofSleepAndWaking_isWhatHappens() {
-    var world = new World(3, false);
+    var world = new ClusterSimulation(3, false);
     carryOut(world);
     world.scale(0);
     requireForecastComesTrue(world);
@@ -70,16 +70,16 @@ final class ForecastTest {
 
   @Test
   void forecast_endsWhereVolumesOfAnEarlierClusterAreTakenUp() {
-    var world = new World(1, false);
+    var world = new ClusterSimulation(1, false);
     carryOut(world);
     world.startOver(false);
     world.tick(Duration.ofSeconds(1));
     assertThat(Forecast.of(world.desired, world.observe()).why()).contains("existingVolumes");
-    world.decide(Desired.ExistingVolumes.ADOPT);
+    world.decide(DesiredState.ExistingVolumes.ADOPT);
     assertThat(Forecast.of(world.desired, world.observe()).end()).isEqualTo(Forecast.End.UNKNOWN);
   }
 
-  private static void requireForecastComesTrue(World world) {
+  private static void requireForecastComesTrue(ClusterSimulation world) {
     Forecast forecast = Forecast.of(world.desired, world.observe());
     assertThat(texts(forecast.entries().stream().map(Forecast.Entry::step).toList()))
         .containsExactlyElementsOf(texts(carryOut(world)));
@@ -94,7 +94,7 @@ final class ForecastTest {
   }
 
   /// The steps that are made until the planner is done.
-  static List<Step> carryOut(World world) {
+  static List<Step> carryOut(ClusterSimulation world) {
     var made = new ArrayList<Step>();
     for (int pass = 0; pass < MOST_PASSES; pass++) {
       Step step = Planner.next(world.desired, world.observe()).step();

@@ -30,9 +30,9 @@ final class PlanScript {
 
   private final Map<String, String> desired = new HashMap<>();
   private final Map<String, String> cluster = new HashMap<>();
-  private final List<Member> members = new ArrayList<>();
-  private final List<Listed> listed = new ArrayList<>();
-  private final List<Request> requests = new ArrayList<>();
+  private final List<ObservedMember> members = new ArrayList<>();
+  private final List<MemberListEntry> listed = new ArrayList<>();
+  private final List<OperationRequest> requests = new ArrayList<>();
   private final Naming naming = new Naming("demo", "default");
   private String unknown = "";
   private String leader = "";
@@ -83,20 +83,20 @@ final class PlanScript {
   }
 
   /// `replace=MEMBER` or `move=MEMBER`; `running` or `waiting`, with its age.
-  private Request request(Map<String, String> line) {
+  private OperationRequest request(Map<String, String> line) {
     boolean moves = line.containsKey("move");
     String member = line.getOrDefault(moves ? "move" : "replace", "");
     String age = line.getOrDefault("running", line.get("waiting"));
     String doing = moves ? "transferring leadership to " : "a new member is replacing ";
-    return new Request(
+    return new OperationRequest(
         "op" + (requests.size() + 1),
         "u",
-        moves ? Request.Type.MOVE_LEADER : Request.Type.REPLACE_MEMBER,
+        moves ? OperationRequest.Type.MOVE_LEADER : OperationRequest.Type.REPLACE_MEMBER,
         member,
         line.containsKey("running")
-            ? new Request.Progress(
-                Request.Phase.RUNNING, "Running", doing + member, member, id(Map.of("", member)))
-            : Request.Progress.NONE,
+            ? new OperationRequest.Progress(
+                OperationRequest.Phase.RUNNING, "Running", doing + member, member, id(Map.of("", member)))
+            : OperationRequest.Progress.NONE,
         age == null ? null : ago(age));
   }
 
@@ -105,20 +105,20 @@ final class PlanScript {
     return line.getOrDefault("id", "id" + name.substring(name.lastIndexOf('-') + 1));
   }
 
-  private Desired desired() {
-    return new Desired(
+  private DesiredState desired() {
+    return new DesiredState(
         naming,
         Integer.parseInt(desired.getOrDefault("replicas", "3")),
         Integer.parseInt(desired.getOrDefault("maxLearners", "2")),
         desired.containsKey("paused"),
         desired.containsKey("https") ? Scheme.HTTPS : Scheme.HTTP,
-        new Desired.Templates("t1", "t1s"),
+        new DesiredState.Templates("t1", "t1s"),
         Long.parseLong(desired.getOrDefault("volume", "100")),
-        new Desired.Retention(
+        new DesiredState.Retention(
             desired.containsKey("keepOnScaleDown"), desired.containsKey("keepOnReplace"), true),
-        Desired.ExistingVolumes.valueOf(desired.getOrDefault("existingVolumes", "UNDECIDED")),
+        DesiredState.ExistingVolumes.valueOf(desired.getOrDefault("existingVolumes", "UNDECIDED")),
         desired.containsKey("window") ? List.of(window()) : List.of(),
-        new Desired.FailurePolicy(
+        new DesiredState.FailurePolicy(
             !desired.containsKey("manual"),
             Duration.ofMinutes(5),
             !desired.containsKey("waitForNode"),
@@ -127,44 +127,44 @@ final class PlanScript {
   }
 
   /// An hour of a day, of which the present moment is the first.
-  private Window window() {
+  private MaintenanceWindow window() {
     DayOfWeek day = DayOfWeek.valueOf(desired.getOrDefault("window", ""));
-    return new Window(Set.of(day), LocalTime.MIDNIGHT, Duration.ofHours(1), ZoneOffset.UTC);
+    return new MaintenanceWindow(Set.of(day), LocalTime.MIDNIGHT, Duration.ofHours(1), ZoneOffset.UTC);
   }
 
-  private Observed observed() {
+  private ObservedState observed() {
     boolean formed = !cluster.containsKey("new");
     int voters = (int) listed.stream().filter(l -> !l.learner()).count();
     int most = Math.max(voters, Math.max(1, desired().replicas()));
     int budget = Math.min(Situation.quorum(most), most - 1);
-    return new Observed(
+    return new ObservedState(
         NOW,
-        latches(formed),
-        new Observed.Supports(
+        clusterRecord(formed),
+        new ObservedState.Supports(
             true,
             true,
             OptionalInt.of(Integer.parseInt(cluster.getOrDefault("budget", "" + budget))),
-            Observed.BootstrapState.valueOf(
+            ObservedState.BootstrapState.valueOf(
                 cluster.getOrDefault("configMap", formed ? "EXISTING" : "NEW")),
             false,
             true),
         members,
-        unknown.isEmpty() ? new Reading.Known<>(listed) : new Reading.Unknown<>(unknown),
+        unknown.isEmpty() ? new ReadResult.Known<>(listed) : new ReadResult.Unknown<>(unknown),
         Integer.parseInt(cluster.getOrDefault("lastVoters", "" + voters)),
         "c1",
         leftovers(),
-        new Observed.Refused(cluster.getOrDefault("podRefused", "").replace('_', ' '), Map.of()),
+        new ObservedState.Refused(cluster.getOrDefault("podRefused", "").replace('_', ' '), Map.of()),
         requests);
   }
 
-  private Observed.Leftovers leftovers() {
+  private ObservedState.Leftovers leftovers() {
     String stray = cluster.get("stray");
     String volume = cluster.get("orphan");
-    return new Observed.Leftovers(
-        stray == null ? List.of() : List.of(new Observed.Stray(stray, "u", false)),
+    return new ObservedState.Leftovers(
+        stray == null ? List.of() : List.of(new ObservedState.Stray(stray, "u", false)),
         new TreeMap<>(volume == null ? Map.of() : Map.of(volume, Scheme.HTTP)),
         Integer.parseInt(cluster.getOrDefault("highestVolume", "0")),
-        new Observed.Earlier(
+        new ObservedState.Earlier(
             List.of(),
             false,
             Stream.of(cluster.getOrDefault("earlier", "").split(";", -1))
@@ -173,22 +173,22 @@ final class PlanScript {
                 .toList()));
   }
 
-  private Latches latches(boolean formed) {
+  private ClusterRecord clusterRecord(boolean formed) {
     String[] operation = cluster.getOrDefault("op", "").split(":", -1);
     String[] replaced = cluster.getOrDefault("replaced", "").split(":", -1);
-    return new Latches(
+    return new ClusterRecord(
         formed,
         formed ? "c1" : null,
         Integer.parseInt(cluster.getOrDefault("serial", "3")),
         operation.length < 2
             ? null
-            : new Latches.Operation(
+            : new ClusterRecord.Operation(
                 1,
-                Latches.Kind.valueOf(operation[0]),
+                ClusterRecord.Kind.valueOf(operation[0]),
                 operation[1],
                 ago(operation.length > 2 ? operation[2] : "0m"),
                 "test"),
-        replaced.length < 2 ? null : new Latches.Replacement(replaced[0], ago(replaced[1]), "test"),
+        replaced.length < 2 ? null : new ClusterRecord.Replacement(replaced[0], ago(replaced[1]), "test"),
         1);
   }
 
@@ -199,17 +199,17 @@ final class PlanScript {
   private void member(Map<String, String> line) {
     String name = line.getOrDefault("", "");
     boolean learner = line.containsKey("learner");
-    Health health = health(line, learner);
+    MemberHealth health = health(line, learner);
     Scheme scheme = line.containsKey("https") ? Scheme.HTTPS : Scheme.HTTP;
     boolean foreign = naming.serial(name).isEmpty();
     if (!line.containsKey("unlisted")) {
       String url = foreign ? "http://" + name + ":2380" : naming.peerUrl(name, scheme);
       listed.add(
-          new Listed(id(line), line.containsKey("unstarted") ? "" : name, url, learner, health));
+          new MemberListEntry(id(line), line.containsKey("unstarted") ? "" : name, url, learner, health));
     }
     if (!foreign && !line.containsKey("norecord")) {
       members.add(
-          new Member(
+          new ObservedMember(
               name,
               naming.serial(name).orElseThrow(),
               line.containsKey("seed"),
@@ -221,64 +221,64 @@ final class PlanScript {
     }
   }
 
-  private Health health(Map<String, String> line, boolean learner) {
+  private MemberHealth health(Map<String, String> line, boolean learner) {
     if (line.containsKey("silent")) {
-      return new Health.Silent("refused");
+      return new MemberHealth.Silent("refused");
     }
     if (line.containsKey("wrongCluster")) {
-      return new Health.WrongCluster("c9");
+      return new MemberHealth.WrongCluster("c9");
     }
-    return new Health.Up(
+    return new MemberHealth.Up(
         line.getOrDefault("answersAs", id(line)),
         line.containsKey("leaderless") ? "" : leader,
         learner);
   }
 
-  private MemberRecord record(Map<String, String> line, boolean learner) {
+  private StoreMemberRecord record(Map<String, String> line, boolean learner) {
     String url =
         naming.peerUrl(
             line.getOrDefault("", ""), line.containsKey("https") ? Scheme.HTTPS : Scheme.HTTP);
     @Nullable String memberId = line.containsKey("noId") ? null : id(line);
     @Nullable String volume = line.containsKey("noVolume") ? null : "v";
     if (line.containsKey("suspect")) {
-      return new MemberRecord(
-          MemberRecord.Phase.SUSPECT,
+      return new StoreMemberRecord(
+          StoreMemberRecord.Phase.SUSPECT,
           url,
           memberId,
           volume,
-          new MemberRecord.Outage(ago(line.getOrDefault("suspect", "")), NOW),
+          new StoreMemberRecord.Outage(ago(line.getOrDefault("suspect", "")), NOW),
           line.getOrDefault("because", "").replace('_', ' '));
     }
     if (line.containsKey("gone")) {
-      return new MemberRecord(
-          MemberRecord.Phase.GONE,
+      return new StoreMemberRecord(
+          StoreMemberRecord.Phase.GONE,
           url,
           memberId,
           volume,
           null,
           "it is no longer in the member list");
     }
-    MemberRecord.Phase phase =
+    StoreMemberRecord.Phase phase =
         memberId == null
-            ? MemberRecord.Phase.JOINING
-            : learner ? MemberRecord.Phase.LEARNER : MemberRecord.Phase.VOTER;
-    return new MemberRecord(phase, url, memberId, volume, null, "");
+            ? StoreMemberRecord.Phase.JOINING
+            : learner ? StoreMemberRecord.Phase.LEARNER : StoreMemberRecord.Phase.VOTER;
+    return new StoreMemberRecord(phase, url, memberId, volume, null, "");
   }
 
-  private static Reading<VolumeState> volume(Map<String, String> line) {
+  private static ReadResult<VolumeState> volume(Map<String, String> line) {
     long bytes = Long.parseLong(line.getOrDefault("bytes", "100"));
     long capacity = Long.parseLong(line.getOrDefault("capacity", "" + bytes));
     return switch (line.getOrDefault("volume", "ok")) {
-      case "unknown" -> new Reading.Unknown<>("the call timed out");
-      case "gone" -> new Reading.Known<>(new VolumeState.Absent());
+      case "unknown" -> new ReadResult.Unknown<>("the call timed out");
+      case "gone" -> new ReadResult.Known<>(new VolumeState.Absent());
       case "other" ->
-          new Reading.Known<>(new VolumeState.Present("w", false, false, bytes, capacity));
-      case "foreign" -> new Reading.Known<>(new VolumeState.Foreign());
+          new ReadResult.Known<>(new VolumeState.Present("w", false, false, bytes, capacity));
+      case "foreign" -> new ReadResult.Known<>(new VolumeState.Foreign());
       case "lost" ->
-          new Reading.Known<>(new VolumeState.Present("v", false, true, bytes, capacity));
+          new ReadResult.Known<>(new VolumeState.Present("v", false, true, bytes, capacity));
       case "deleting" ->
-          new Reading.Known<>(new VolumeState.Present("v", true, false, bytes, capacity));
-      default -> new Reading.Known<>(new VolumeState.Present("v", false, false, bytes, capacity));
+          new ReadResult.Known<>(new VolumeState.Present("v", true, false, bytes, capacity));
+      default -> new ReadResult.Known<>(new VolumeState.Present("v", false, false, bytes, capacity));
     };
   }
 
@@ -287,17 +287,17 @@ final class PlanScript {
     if (pod.equals("none")) {
       return new PodState.Absent();
     }
-    PodState.Life life =
+    PodState.Phase phase =
         switch (pod) {
-          case "pending" -> PodState.Life.PENDING;
-          case "finished" -> PodState.Life.FINISHED;
-          default -> PodState.Life.RUNNING;
+          case "pending" -> PodState.Phase.PENDING;
+          case "finished" -> PodState.Phase.FINISHED;
+          default -> PodState.Phase.RUNNING;
         };
     String exit = line.get("exit");
     return new PodState.Present(
         "u",
         line.containsKey("terminating"),
-        life,
+        phase,
         pod.equals("ready"),
         line.getOrDefault("template", line.containsKey("https") ? "t1s" : "t1"),
         line.containsKey("learner") || line.containsKey("labelledLearner")

@@ -23,24 +23,24 @@ final class PlannerGoldenTest {
 
   private static final class Interpreter {
 
-    private @Nullable World world;
+    private @Nullable ClusterSimulation world;
 
     String run(Golden.Case command) {
       return switch (command.name()) {
         case "plan" -> PlanScript.plan(command);
         case "form" -> {
-          world = new World(number(command, 0), false);
-          yield settle(world, LONGEST);
+          world = new ClusterSimulation(number(command, 0), false);
+          yield awaitHealthyVoters(world, LONGEST);
         }
         default -> change(Objects.requireNonNull(world), command);
       };
     }
 
-    private static String change(World world, Golden.Case command) {
+    private static String change(ClusterSimulation world, Golden.Case command) {
       switch (command.name()) {
         case "scale" -> world.scale(number(command, 0));
-        case "replace" -> world.ask(Request.Type.REPLACE_MEMBER, command.args().getFirst());
-        case "move-leader" -> world.ask(Request.Type.MOVE_LEADER, String.join("", command.args()));
+        case "replace" -> world.ask(OperationRequest.Type.REPLACE_MEMBER, command.args().getFirst());
+        case "move-leader" -> world.ask(OperationRequest.Type.MOVE_LEADER, String.join("", command.args()));
         case "cancel" -> world.kubernetes.requests.clear();
         case "kill" -> world.stop(pod(world, command), 137);
         case "delete-pod" -> deletePod(world, command.args().getFirst());
@@ -61,32 +61,32 @@ final class PlannerGoldenTest {
         case "delete-all-claims" ->
             world.kubernetes.volumes.values().forEach(volume -> volume.terminating = true);
         case "delete-and-apply" -> world.startOver(command.args().getFirst().equals("orphan"));
-        case "adopt-volumes" -> world.decide(Desired.ExistingVolumes.ADOPT);
+        case "adopt-volumes" -> world.decide(DesiredState.ExistingVolumes.ADOPT);
         case "node-down" -> world.kubernetes.deadNodes.put(pod(world, command).node, world.now);
-        case "use-https" -> world.use(Scheme.HTTPS, new Desired.Templates("t3", "t3s"));
-        case "new-template" -> world.use(Scheme.HTTP, new Desired.Templates("t2", "t2s"));
+        case "use-https" -> world.use(Scheme.HTTPS, new DesiredState.Templates("t3", "t3s"));
+        case "new-template" -> world.use(Scheme.HTTP, new DesiredState.Templates("t2", "t2s"));
         default -> throw new IllegalArgumentException(command.name());
       }
       String limit = command.args().isEmpty() ? "" : command.args().getLast();
-      return settle(world, limit.endsWith("s") ? Duration.parse("PT" + limit) : LONGEST);
+      return awaitHealthyVoters(world, limit.endsWith("s") ? Duration.parse("PT" + limit) : LONGEST);
     }
 
     private static int number(Golden.Case command, int at) {
       return Integer.parseInt(command.args().get(at));
     }
 
-    private static Pod pod(World world, Golden.Case command) {
+    private static Pod pod(ClusterSimulation world, Golden.Case command) {
       return Objects.requireNonNull(world.kubernetes.pods.get(command.args().getFirst()));
     }
 
-    private static void deletePod(World world, String name) {
+    private static void deletePod(ClusterSimulation world, String name) {
       Pod pod = Objects.requireNonNull(world.kubernetes.pods.get(name));
       pod.running = false;
       pod.terminating = true;
     }
 
     /// Steps until nothing is left to do, or the time is over; a wait is shown when it begins.
-    private static String settle(World world, Duration limit) {
+    private static String awaitHealthyVoters(ClusterSimulation world, Duration limit) {
       var transcript = new StringBuilder();
       var start = world.now;
       String shown = "";
@@ -109,7 +109,7 @@ final class PlannerGoldenTest {
       return transcript.toString();
     }
 
-    private static String perform(World world, Step step) {
+    private static String perform(ClusterSimulation world, Step step) {
       try {
         world.perform(step, world.kubernetes.latchesVersion);
         return "";

@@ -8,10 +8,10 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.kubectl.PlanView;
 import io.kvorum.operator.kubectl.StatusView;
-import io.kvorum.operator.observe.Sight;
-import io.kvorum.operator.pods.Settings;
-import io.kvorum.operator.status.Report;
-import io.kvorum.operator.tls.Encryption;
+import io.kvorum.operator.observe.ClusterView;
+import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.status.StatusBuilder;
+import io.kvorum.operator.tls.TlsState;
 import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
@@ -84,14 +84,14 @@ final class PluginPageTest {
   /// A formed cluster of three.
   private static final class Demo {
 
-    private final World world = new World(3, false);
+    private final ClusterSimulation world = new ClusterSimulation(3, false);
     private final StoreCluster cluster;
-    private final Settings settings;
+    private final ClusterSettings settings;
     private @Nullable StoreClusterStatus status;
 
     Demo(String spec) {
       cluster = cluster(spec);
-      settings = Settings.of(cluster);
+      settings = ClusterSettings.of(cluster);
       world.desired = settings.desired();
       ForecastTest.carryOut(world);
       after(10);
@@ -108,7 +108,7 @@ final class PluginPageTest {
     }
 
     Demo replace(String member) {
-      world.ask(Request.Type.REPLACE_MEMBER, member);
+      world.ask(OperationRequest.Type.REPLACE_MEMBER, member);
       return this;
     }
 
@@ -132,14 +132,14 @@ final class PluginPageTest {
     }
 
     private Step report() {
-      Observed observed = world.observe();
+      ObservedState observed = world.observe();
       Decision decision = Planner.next(world.desired, observed);
-      var details = new HashMap<String, Sight.Details>();
-      for (Member member : observed.members()) {
+      var details = new HashMap<String, ClusterView.Details>();
+      for (ObservedMember member : observed.members()) {
         if (member.pod() instanceof PodState.Present) {
           details.put(
               member.name(),
-              new Sight.Details(
+              new ClusterView.Details(
                   "node-" + (node(member.name()) + 1),
                   member.answers() ? settings.version() : "",
                   0,
@@ -150,9 +150,9 @@ final class PluginPageTest {
         }
       }
       status =
-          Report.of(
+          StatusBuilder.of(
               settings,
-              new Sight(observed, details, Map.of(), Map.of(), Encryption.NONE),
+              new ClusterView(observed, details, Map.of(), Map.of(), TlsState.NONE),
               new StepResult(decision.step(), decision.objections(), ""),
               1L,
               status);
@@ -166,8 +166,8 @@ final class PluginPageTest {
 
     String plan(String edit) {
       StoreCluster edited = cluster(edit);
-      Observed observed = world.observe();
-      Forecast forecast = Forecast.of(Settings.of(edited).desired(), observed);
+      ObservedState observed = world.observe();
+      Forecast forecast = Forecast.of(ClusterSettings.of(edited).desired(), observed);
       return PlanView.of(cluster, edited, observed, forecast, List.of()).text();
     }
   }

@@ -15,7 +15,7 @@ final class StepText {
     return switch (step) {
       case Step.ApplySupport s -> "ApplySupport " + s.what() + " " + s.value();
       case Step.Inherit _ -> "Inherit";
-      case Step.SaveLatches s -> "SaveLatches " + latches(s.latches());
+      case Step.SaveClusterRecord s -> "SaveClusterRecord " + clusterRecord(s.clusterRecord());
       case Step.CreateRecord s ->
           "CreateRecord " + s.member() + (s.seed() ? " seed " : " ") + s.peerUrl();
       case Step.SaveRecord s -> "SaveRecord " + s.member() + " " + s.record().phase().text();
@@ -46,8 +46,8 @@ final class StepText {
     };
   }
 
-  private static String latches(Latches latches) {
-    Latches.Operation operation = latches.operation();
+  private static String clusterRecord(ClusterRecord clusterRecord) {
+    ClusterRecord.Operation operation = clusterRecord.operation();
     return operation == null ? "no operation" : operation.kind().text() + " " + operation.target();
   }
 }

@@ -58,7 +58,7 @@ final class KeptPodsTest {
   @ParameterizedTest
   @MethodSource("samples")
   void sample_passesTheOperatorsOwnChecks(Path sample) throws IOException {
-    Settings settings = settings(withDefaults(yaml(sample)));
+    ClusterSettings settings = settings(withDefaults(yaml(sample)));
 
     assertThat(PodTemplate.fault(settings)).isEmpty();
     assertThat(settings.reservedKeys()).isEmpty();
@@ -75,7 +75,7 @@ final class KeptPodsTest {
     JsonNode kept = JSON.readTree(release.resolve(PODS).toFile());
     assertThat(kept).isNotEmpty();
     for (JsonNode each : kept) {
-      Settings settings = settings(withDefaults((ObjectNode) each.path("cluster")));
+      ClusterSettings settings = settings(withDefaults((ObjectNode) each.path("cluster")));
       Pod pod = JSON.treeToValue(each.path("pod"), Pod.class);
       assertThat(PodRevision.identity(settings, pod))
           .as(
@@ -85,14 +85,14 @@ final class KeptPodsTest {
     }
   }
 
-  private static Settings settings(ObjectNode json) throws IOException {
+  private static ClusterSettings settings(ObjectNode json) throws IOException {
     StoreCluster cluster = JSON.treeToValue(json, StoreCluster.class);
     cluster.getMetadata().setNamespace("default");
     cluster.getMetadata().setUid("7b1e0a52-0000-4000-8000-000000000001");
-    return Settings.of(cluster).trusting("authorities");
+    return ClusterSettings.of(cluster).trusting("authorities");
   }
 
-  private static Pod pod(Settings settings) {
+  private static Pod pod(ClusterSettings settings) {
     String name = settings.naming().member(1);
     Scheme scheme = settings.desired().peerScheme();
     var self = new Step.InitialMember(name, settings.naming().peerUrl(name, scheme));

@@ -26,7 +26,7 @@ final class ObjectsGoldenTest {
   private static String objects(Golden.Case command) {
     StoreCluster cluster = Serialization.unmarshal(command.input(), StoreCluster.class);
     cluster.getMetadata().setUid("7b1e0a52-0000-4000-8000-000000000001");
-    Settings settings = Settings.of(cluster);
+    ClusterSettings settings = ClusterSettings.of(cluster);
     Stream<HasMetadata> objects =
         switch (command.name()) {
           case "seed" -> Stream.of(pod(settings, Step.StartsAs.TOLD_BY_CONFIG_MAP, 1));
@@ -50,7 +50,7 @@ final class ObjectsGoldenTest {
     return objects.map(Serialization::asYaml).collect(Collectors.joining());
   }
 
-  private static HasMetadata pod(Settings settings, Step.StartsAs startsAs, int members) {
+  private static HasMetadata pod(ClusterSettings settings, Step.StartsAs startsAs, int members) {
     var scheme = settings.desired().peerScheme();
     List<Step.InitialMember> initial =
         Stream.iterate(1, serial -> serial <= members, serial -> serial + 1)

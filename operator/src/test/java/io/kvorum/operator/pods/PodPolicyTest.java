@@ -21,12 +21,12 @@ final class PodPolicyTest {
   private static final PodPolicy FEW_IMAGES =
       new PodPolicy("mirror/store", List.of("mirror/*", "busybox", "tools/agent:1"), true);
 
-  private static Settings settings(PodPolicy policy, String fields) {
+  private static ClusterSettings settings(PodPolicy policy, String fields) {
     var spec = Serialization.unmarshal("version: v1\n" + fields, StoreClusterSpec.class);
-    return new Settings(new Naming("demo", "default"), "uid", spec).under(policy);
+    return new ClusterSettings(new Naming("demo", "default"), "uid", spec).under(policy);
   }
 
-  private static Pod pod(Settings settings) {
+  private static Pod pod(ClusterSettings settings) {
     return PodTemplate.pod(
         settings,
         new Step.CreatePod(
@@ -86,7 +86,7 @@ final class PodPolicyTest {
   @Test
   void podThatRanBeforeALimit_canBeMadeAgain() {
     String accepted = settings(PodPolicy.DEFAULT, "image: {repository: old}").podText();
-    Settings limited = settings(FEW_IMAGES, "image: {repository: old}");
+    ClusterSettings limited = settings(FEW_IMAGES, "image: {repository: old}");
     assertThat(PodTemplate.fault(limited)).isNotEmpty();
     assertThat(PodTemplate.fault(limited.ofPodText(accepted))).isEmpty();
   }
@@ -94,7 +94,7 @@ final class PodPolicyTest {
   @Test
   void anotherDefaultRepository_isForNewPods_andRestartsNobody() {
     Pod running = pod(settings(PodPolicy.DEFAULT, ""));
-    Settings mirrored = settings(FEW_IMAGES, "");
+    ClusterSettings mirrored = settings(FEW_IMAGES, "");
     assertThat(pod(mirrored).getSpec().getContainers().getFirst().getImage())
         .isEqualTo("mirror/store:v1");
     assertThat(PodRevision.identity(mirrored, running))

@@ -16,8 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Which Pods an edit restarts, and which a new operator does.
 final class PodTemplateTest {
 
-  private static Settings settings(String uid, String version) {
-    return Settings.of(
+  private static ClusterSettings settings(String uid, String version) {
+    return ClusterSettings.of(
         Serialization.unmarshal(
             """
             metadata: {name: demo, namespace: default, uid: %s}
@@ -28,7 +28,7 @@ final class PodTemplateTest {
   }
 
   /// A Pod whose every field but the names an earlier operator filled in otherwise.
-  private static Pod podOfAnEarlierOperator(Settings settings) {
+  private static Pod podOfAnEarlierOperator(ClusterSettings settings) {
     var step =
         new Step.CreatePod(
             "demo-1", Step.StartsAs.EXISTING, List.of(), Scheme.HTTP, PodState.Role.VOTER, "");
@@ -39,14 +39,14 @@ final class PodTemplateTest {
 
   @Test
   void newOperator_restartsNobody() {
-    Settings settings = settings("u1", "1");
+    ClusterSettings settings = settings("u1", "1");
     assertThat(PodRevision.identity(settings, podOfAnEarlierOperator(settings)))
         .isEqualTo(settings.desired().templates().http());
   }
 
   @Test
   void adoptedPod_isNotRestarted() {
-    Settings now = settings("u2", "1");
+    ClusterSettings now = settings("u2", "1");
     assertThat(PodRevision.identity(now, podOfAnEarlierOperator(settings("u1", "1"))))
         .isEqualTo(now.desired().templates().http());
   }
@@ -57,8 +57,8 @@ final class PodTemplateTest {
     assertThat(PodRevision.identity(settings("u1", "2"), pod)).isEqualTo("earlier");
   }
 
-  private static Settings cluster(int generation, String spec, String status) {
-    return Settings.of(
+  private static ClusterSettings cluster(int generation, String spec, String status) {
+    return ClusterSettings.of(
         Serialization.unmarshal(
             "metadata: {name: demo, namespace: default, generation: %d}\nspec: %s\nstatus: %s"
                 .formatted(generation, spec, status),
@@ -74,9 +74,9 @@ final class PodTemplateTest {
   })
   void pod_namesOnlyTheIdsThatNobodyElseGivesIt(
       boolean openShift, String repository, Long user, Long volumeGroup) {
-    Settings settings = cluster(1, "{version: '1', image: {repository: " + repository + "}}", "{}");
+    ClusterSettings settings = cluster(1, "{version: '1', image: {repository: " + repository + "}}", "{}");
     // A lost Pod may be made from the text in the status.
-    Settings restored = settings.onOpenShift(openShift).trusting("").ofPodText(settings.podText());
+    ClusterSettings restored = settings.onOpenShift(openShift).trusting("").ofPodText(settings.podText());
     var context = podOfAnEarlierOperator(restored).getSpec().getSecurityContext();
     assertThat(context.getRunAsNonRoot()).isTrue();
     assertThat(context.getRunAsUser()).isEqualTo(user);
@@ -95,7 +95,7 @@ final class PodTemplateTest {
             PodState.Role.LEARNER,
             "demo-2",
             "");
-    Settings settings = cluster(1, "{version: '1'}", "{}");
+    ClusterSettings settings = cluster(1, "{version: '1'}", "{}");
 
     Pod pod = PodTemplate.pod(settings, step);
 
@@ -108,12 +108,12 @@ final class PodTemplateTest {
   @Test
   void clusterFromBeforeEncryption_keepsItsPods_untilItIsEdited() {
     String spec = "{version: '1', tls: {}}";
-    Settings kept = cluster(4, spec, "{clusterID: c1, observedGeneration: 4}");
+    ClusterSettings kept = cluster(4, spec, "{clusterID: c1, observedGeneration: 4}");
     Pod pod = podOfAnEarlierOperator(kept);
     // As the operator of that time wrote it.
     pod.getMetadata()
         .getAnnotations()
-        .put(Labels.SPEC, Content.hash(List.of(Scheme.HTTP, kept.spec())));
+        .put(Labels.SPEC, ContentHash.hash(List.of(Scheme.HTTP, kept.spec())));
 
     assertThat(Plane.values()).allMatch(plane -> kept.tls(plane) == null);
     assertThat(PodRevision.identity(kept, pod)).isEqualTo(kept.desired().templates().http());
@@ -121,7 +121,7 @@ final class PodTemplateTest {
         List.of(
             "{clusterID: c1, observedGeneration: 4}",
             "{clusterID: c1, observedGeneration: 5, tlsDefaults: true}")) {
-      Settings edited = cluster(5, spec, status);
+      ClusterSettings edited = cluster(5, spec, status);
       assertThat(Plane.values()).allMatch(edited::asksForCertificates);
       assertThat(PodRevision.identity(edited, pod)).isEqualTo("earlier");
     }
@@ -132,10 +132,10 @@ final class PodTemplateTest {
     StoreCluster again =
         Serialization.unmarshal("metadata: {name: demo, uid: u2}\nspec: {}", StoreCluster.class);
     for (String status : List.of("{clusterID: c1, observedGeneration: 1}", "null")) {
-      Settings earlier = cluster(1, "{}", status);
+      ClusterSettings earlier = cluster(1, "{}", status);
 
       assertThat(
-              Settings.of(again, List.of(ClusterObjects.volume(earlier, "demo-1", 1, Scheme.HTTP)))
+              ClusterSettings.of(again, List.of(ClusterObjects.volume(earlier, "demo-1", 1, Scheme.HTTP)))
                   .tlsDefaults())
           .isEqualTo(status.equals("null"));
     }
@@ -144,7 +144,7 @@ final class PodTemplateTest {
   @Test
   void otherAuthorities_restartUpstreamEtcdAlone() {
     for (String image : List.of("etcd", "store")) {
-      Settings settings = cluster(1, "{image: {repository: %s}}".formatted(image), "null");
+      ClusterSettings settings = cluster(1, "{image: {repository: %s}}".formatted(image), "null");
       Pod pod = podOfAnEarlierOperator(settings.trusting("old"));
       String wanted = settings.desired().templates().http();
 
@@ -164,8 +164,8 @@ final class PodTemplateTest {
          config: {snapshotCount: 5}, podTemplate: {spec: {enableServiceLinks: null, priority: 1}}}\
         """;
     for (String status : List.of("null", "{clusterID: c1, observedGeneration: 1}")) {
-      Settings accepted = cluster(1, spec, status).trusting("authorities");
-      Settings wanted = cluster(2, "{version: '2', tls: {}}", "null");
+      ClusterSettings accepted = cluster(1, spec, status).trusting("authorities");
+      ClusterSettings wanted = cluster(2, "{version: '2', tls: {}}", "null");
 
       assertThat(podOfAnEarlierOperator(wanted.ofPodText(accepted.podText())))
           .isEqualTo(podOfAnEarlierOperator(accepted));
@@ -188,7 +188,7 @@ final class PodTemplateTest {
           {tolerations: all}                                                         | spec.tolerations
           """)
   void patchOfWhatIsOurs_isNamed_andMakesPodsOutdated(String patch, String words) {
-    Settings settings = cluster(1, "{podTemplate: {spec: %s}}".formatted(patch), "null");
+    ClusterSettings settings = cluster(1, "{podTemplate: {spec: %s}}".formatted(patch), "null");
 
     assertThat(PodTemplate.fault(settings)).contains(words);
     assertThat(settings.desired().templates())

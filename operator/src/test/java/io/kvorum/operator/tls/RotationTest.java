@@ -2,7 +2,7 @@ package io.kvorum.operator.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.store.Endpoint.Certificates;
+import io.kvorum.operator.store.MemberEndpoint.Certificates;
 import io.kvorum.testkit.Seeds;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
@@ -29,7 +29,7 @@ final class RotationTest {
   @BeforeEach
   void issue() throws GeneralSecurityException {
     for (int i = 0; i < 3; i++) {
-      Authority authority = Authority.of(EMPTY, Instant.now());
+      OperatorCa authority = OperatorCa.of(EMPTY, Instant.now());
       sources.add(authority.issue(EMPTY, "one", List.of("member")));
       Certificates second = authority.issue(EMPTY, "two", List.of("member"));
       sources.add(second.with("ca.crt", second.pem("ca.crt") + sources.getFirst().pem("ca.crt")));

@@ -1,0 +1,99 @@
+package io.kvorum.operator.act;
+
+import io.fabric8.kubernetes.api.model.Condition;
+import io.fabric8.kubernetes.api.model.Event;
+import io.fabric8.kubernetes.api.model.EventBuilder;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.operator.plan.Step;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Tells as Kubernetes Events of the cluster what was done (who joined, who left, and why) and what
+/// turned bad.
+public final class EventRecorder {
+
+  private static final Logger LOG = LoggerFactory.getLogger(EventRecorder.class);
+
+  /// The conditions that are bad when they are true.
+  private static final Set<String> TROUBLES = Set.of("Stalled", "Degraded");
+
+  private final KubernetesClient client;
+  private final String identity;
+
+  public EventRecorder(KubernetesClient client, String identity) {
+    this.client = client;
+    this.identity = identity;
+  }
+
+  public void tell(StoreCluster cluster, Step step, StepOutcome outcome) {
+    String reason = step.eventReason();
+    if (!reason.isEmpty() && outcome instanceof StepOutcome.Made) {
+      String subject = step.member().isEmpty() ? "" : step.member() + ": ";
+      write(event(cluster, "Normal", reason, subject + step.reason()));
+    }
+  }
+
+  /// Warns of troubles the status tells now and did not tell before, in its words.
+  public void warn(StoreCluster cluster, StoreClusterStatus now) {
+    List<String> before = troubles(cluster.getStatus()).map(Condition::getReason).toList();
+    var told = new HashSet<String>();
+    troubles(now)
+        .filter(trouble -> !before.contains(trouble.getReason()) && told.add(trouble.getReason()))
+        .forEach(
+            trouble -> write(event(cluster, "Warning", trouble.getReason(), trouble.getMessage())));
+  }
+
+  private static Stream<Condition> troubles(@Nullable StoreClusterStatus status) {
+    return status == null || status.conditions() == null
+        ? Stream.empty()
+        : status.conditions().stream()
+            .filter(condition -> TROUBLES.contains(condition.getType()))
+            .filter(condition -> condition.getStatus().equals("True"));
+  }
+
+  private void write(Event event) {
+    try {
+      client.resource(event).create();
+    } catch (KubernetesClientException e) {
+      LOG.debug("could not write an Event", e);
+    }
+  }
+
+  private Event event(StoreCluster cluster, String type, String reason, String message) {
+    String now = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
+    return new EventBuilder()
+        .withNewMetadata()
+        .withGenerateName(cluster.getMetadata().getName() + "-")
+        .withNamespace(cluster.getMetadata().getNamespace())
+        .endMetadata()
+        .withNewInvolvedObject()
+        .withApiVersion(cluster.getApiVersion())
+        .withKind(cluster.getKind())
+        .withName(cluster.getMetadata().getName())
+        .withNamespace(cluster.getMetadata().getNamespace())
+        .withUid(cluster.getMetadata().getUid())
+        .endInvolvedObject()
+        .withType(type)
+        .withReason(reason)
+        .withMessage(message)
+        .withFirstTimestamp(now)
+        .withLastTimestamp(now)
+        .withCount(1)
+        .withReportingComponent(StepExecutor.FIELD_MANAGER)
+        .withReportingInstance(identity)
+        .withNewSource()
+        .withComponent(StepExecutor.FIELD_MANAGER)
+        .endSource()
+        .build();
+  }
+}

@@ -1,0 +1,329 @@
+package io.kvorum.operator.act;
+
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.Resource;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreMember;
+import io.kvorum.crds.StoreOperation;
+import io.kvorum.operator.observe.AppliedObjects;
+import io.kvorum.operator.observe.OperationMapper;
+import io.kvorum.operator.observe.ClusterView;
+import io.kvorum.operator.observe.StatusMapper;
+import io.kvorum.operator.plan.MemberHealth;
+import io.kvorum.operator.plan.ObservedMember;
+import io.kvorum.operator.plan.StoreMemberRecord;
+import io.kvorum.operator.plan.OperationRequest;
+import io.kvorum.operator.plan.Scheme;
+import io.kvorum.operator.plan.Step;
+import io.kvorum.operator.pods.ClusterObjects;
+import io.kvorum.operator.pods.Labels;
+import io.kvorum.operator.pods.PodTemplate;
+import io.kvorum.operator.pods.ApiRejection;
+import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.store.MemberEndpoint;
+import io.kvorum.operator.store.StoreException;
+import io.kvorum.operator.store.AdminClient;
+import java.net.HttpURLConnection;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Makes the one write a step asks for. Each is safe to repeat and safe beside a second operator:
+/// names are unique, deletions name a UID, changes of the membership name an ID.
+public final class StepExecutor {
+
+  public static final String FIELD_MANAGER = "kvorum-operator";
+
+  private static final PatchContext APPLY =
+      new PatchContext.Builder()
+          .withPatchType(PatchType.SERVER_SIDE_APPLY)
+          .withFieldManager(FIELD_MANAGER)
+          .withForce(true)
+          .build();
+
+  private final KubernetesClient client;
+  private final AdminClient stores;
+  private final RecentWrites recent;
+  private final AppliedObjects applied;
+  private final Ownership ownership;
+
+  public StepExecutor(KubernetesClient client, AdminClient stores, RecentWrites recent, AppliedObjects applied) {
+    this.client = client;
+    this.stores = stores;
+    this.recent = recent;
+    this.applied = applied;
+    this.ownership = new Ownership(client, recent);
+  }
+
+  /// `SaveClusterRecord` is a write of the cluster's status, which belongs to the caller. What Kubernetes
+  /// refuses is an outcome for the status to tell; when it cannot answer, the caller tries again.
+  public StepOutcome perform(ClusterSettings settings, ClusterView view, Step step) {
+    try {
+      return step.mustBeFresh() && !isUpToDate(settings, view)
+          ? new StepOutcome.NotMade("the StoreCluster's status changed in the meantime")
+          : write(settings, view, step);
+    } catch (KubernetesClientException e) {
+      if (e.getCode() == HttpURLConnection.HTTP_CONFLICT
+          || e.getCode() == HttpURLConnection.HTTP_NOT_FOUND) {
+        return new StepOutcome.Conflict(ApiRejection.message(e));
+      }
+      return new StepOutcome.Refused(ApiRejection.words(e).orElseThrow(() -> e));
+    }
+  }
+
+  /// Asks the API itself: a cache may not know yet that the cluster was formed.
+  private boolean isUpToDate(ClusterSettings settings, ClusterView view) {
+    StoreCluster there =
+        client
+            .resources(StoreCluster.class)
+            .inNamespace(settings.naming().namespace())
+            .withName(settings.naming().cluster())
+            .get();
+    return there != null
+        && StatusMapper.clusterRecord(there.getStatus()).equals(view.observed().clusterRecord());
+  }
+
+  private StepOutcome write(ClusterSettings settings, ClusterView view, Step step) {
+    String namespace = settings.naming().namespace();
+    return switch (step) {
+      case Step.ApplySupport support -> apply(settings, support);
+      case Step.Inherit _ -> ownership.inherit(settings);
+      case Step.CreateRecord create -> create(settings, ClusterObjects.record(settings, create));
+      case Step.SaveRecord save -> save(namespace, view, save);
+      case Step.SaveRequest save -> save(namespace, save, view.observed().now());
+      case Step.DeleteRecord(var name, var _) ->
+          delete(client.resources(StoreMember.class).inNamespace(namespace).withName(name));
+      case Step.CreateVolume(var name, var bytes, var scheme, var _) ->
+          create(settings, ClusterObjects.volume(settings, name, bytes, scheme));
+      case Step.GrowVolume(var name, var bytes, var _) -> grow(namespace, name, bytes);
+      case Step.DeleteVolume(var name, var uid, var _) ->
+          delete(client.persistentVolumeClaims().inNamespace(namespace).withName(name), name, uid);
+      case Step.CreatePod pod -> createPod(settings, pod);
+      case Step.DeletePod delete -> delete(namespace, delete);
+      case Step.LabelPod label -> label(namespace, label);
+      case Step.AddLearner add -> announce(settings, view, add);
+      case Step.Promote(var _, var id, var _) ->
+          onStore(view, null, endpoint -> stores.promote(endpoint, id));
+      case Step.MoveLeader(var from, var to, var _) ->
+          onStore(view, from, endpoint -> stores.moveLeader(endpoint, to));
+      case Step.RemoveMember(var _, var id, var _) ->
+          onStore(view, null, endpoint -> stores.remove(endpoint, id));
+      case Step.UpdatePeerUrl(var _, var id, var url, var _) ->
+          onStore(view, null, endpoint -> stores.updatePeerUrl(endpoint, id, url));
+      case Step.SaveClusterRecord _ -> new StepOutcome.Nothing();
+      case Step.Wait _ -> new StepOutcome.Nothing();
+      case Step.Done _ -> new StepOutcome.Nothing();
+    };
+  }
+
+  private StepOutcome apply(ClusterSettings settings, Step.ApplySupport support) {
+    return switch (support.what()) {
+      case PEER_SERVICE -> apply(settings, ClusterObjects.peerService(settings));
+      case CLIENT_SERVICE -> apply(settings, ClusterObjects.clientService(settings));
+      case DISRUPTION_BUDGET ->
+          apply(settings, ClusterObjects.disruptionBudget(settings, support.value()));
+      case BOOTSTRAP_STATE ->
+          apply(settings, ClusterObjects.bootstrapState(settings, support.value() == 1));
+      case DELETION_WAITS -> ownership.setFinalizer(settings, support.value() == 1);
+      case VOLUMES_MARKED -> ownership.mark(settings);
+    };
+  }
+
+  /// Only over an object that is this cluster's, which the UID makes sure of.
+  private StepOutcome apply(ClusterSettings settings, HasMetadata object) {
+    HasMetadata there = client.resource(object).get();
+    if (there != null) {
+      if (!ClusterObjects.isOwn(settings, there)) {
+        return notOurs(object);
+      }
+      object.getMetadata().setUid(there.getMetadata().getUid());
+    }
+    HasMetadata answer = client.resource(object).patch(APPLY);
+    object.getMetadata().setUid(null);
+    applied.remember(object, answer);
+    return written(answer);
+  }
+
+  private static StepOutcome notOurs(HasMetadata object) {
+    return new StepOutcome.Refused(
+        "%s %s already exists and does not belong to this cluster"
+            .formatted(object.getKind(), object.getMetadata().getName()));
+  }
+
+  private StepOutcome createPod(ClusterSettings settings, Step.CreatePod step) {
+    String fault = PodTemplate.fault(settings);
+    return fault.isEmpty()
+        ? create(settings, ClusterObjects.pod(settings, step))
+        : new StepOutcome.Refused(fault);
+  }
+
+  /// An object of the name that is this cluster's was made by an earlier pass, and may have lost
+  /// the labels by which it is seen; one that is not is in the way.
+  private StepOutcome create(ClusterSettings settings, HasMetadata object) {
+    try {
+      return written(client.resource(object).create());
+    } catch (KubernetesClientException e) {
+      if (e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
+        throw e;
+      }
+      HasMetadata there = client.resource(object).get();
+      if (there != null && !ClusterObjects.isOwn(settings, there)) {
+        return notOurs(object);
+      }
+      if (there != null && !Labels.areWhole(settings, there)) {
+        ownership.claim(settings, there);
+      }
+      throw e;
+    }
+  }
+
+  /// A member is in the store's list only with a record: caches may show one that is gone.
+  private StepOutcome announce(ClusterSettings settings, ClusterView view, Step.AddLearner add) {
+    StoreMember there =
+        client
+            .resources(StoreMember.class)
+            .inNamespace(settings.naming().namespace())
+            .withName(add.member())
+            .get();
+    return there == null
+        ? new StepOutcome.NotMade("StoreMember " + add.member() + " no longer exists")
+        : onStore(view, null, endpoint -> stores.addLearner(endpoint, add.peerUrl()));
+  }
+
+  /// By its version: a record may have changed and changed back, and a late write would date an
+  /// outage from before the member's recovery.
+  private StepOutcome save(String namespace, ClusterView view, Step.SaveRecord save) {
+    StoreMember there =
+        client.resources(StoreMember.class).inNamespace(namespace).withName(save.member()).get();
+    if (there == null) {
+      return new StepOutcome.NotMade("StoreMember " + save.member() + " no longer exists");
+    }
+    StoreMember seen = view.records().get(save.member());
+    if (seen == null
+        || !there
+            .getMetadata()
+            .getResourceVersion()
+            .equals(seen.getMetadata().getResourceVersion())) {
+      return new StepOutcome.NotMade("StoreMember " + save.member() + " changed in the meantime");
+    }
+    if (!save.record().peerUrl().equals(save.before().peerUrl())) {
+      noteScheme(namespace, save.member(), save.record());
+    }
+    there.setStatus(StatusMapper.text(save.record()));
+    return written(client.resource(there).updateStatus());
+  }
+
+  /// Only over the progress that was seen: a late write would start a finished operation again.
+  private StepOutcome save(String namespace, Step.SaveRequest save, Instant now) {
+    OperationRequest seen = save.request();
+    StoreOperation there =
+        client.resources(StoreOperation.class).inNamespace(namespace).withName(seen.name()).get();
+    if (there == null
+        || !there.getMetadata().getUid().equals(seen.uid())
+        || !OperationMapper.progress(there).equals(seen.progress())) {
+      return new StepOutcome.NotMade("StoreOperation %s has changed".formatted(seen.name()));
+    }
+    there.setStatus(OperationMapper.status(there, save.progress(), now));
+    return written(client.resource(there).updateStatus());
+  }
+
+  private void noteScheme(String namespace, String name, StoreMemberRecord record) {
+    var claim = client.persistentVolumeClaims().inNamespace(namespace).withName(name);
+    HasMetadata there = claim.get();
+    if (there != null && there.getMetadata().getUid().equals(record.volumeUid())) {
+      String patch =
+          "{\"metadata\":{\"annotations\":{\"%s\":\"%s\"}}}"
+              .formatted(Labels.PEER_SCHEME, Scheme.of(record.peerUrl()).text());
+      recent.wrote(claim.patch(merge(), patch));
+    }
+  }
+
+  private StepOutcome grow(String namespace, String name, long bytes) {
+    String patch =
+        "{\"spec\":{\"resources\":{\"requests\":{\"storage\":\"%d\"}}}}".formatted(bytes);
+    return written(
+        client
+            .persistentVolumeClaims()
+            .inNamespace(namespace)
+            .withName(name)
+            .patch(merge(), patch));
+  }
+
+  private StepOutcome label(String namespace, Step.LabelPod label) {
+    String patch =
+        "{\"metadata\":{\"uid\":\"%s\",\"labels\":{\"%s\":\"%s\"}}}"
+            .formatted(label.uid(), Labels.ROLE, label.role().text());
+    return written(
+        client.pods().inNamespace(namespace).withName(label.member()).patch(merge(), patch));
+  }
+
+  private static PatchContext merge() {
+    return new PatchContext.Builder()
+        .withPatchType(PatchType.JSON_MERGE)
+        .withFieldManager(FIELD_MANAGER)
+        .build();
+  }
+
+  /// A Pod whose volume stays is deleted only while that is so: caches may be behind.
+  private StepOutcome delete(String namespace, Step.DeletePod delete) {
+    String name = delete.member();
+    if (!delete.withVolume()) {
+      var claim = client.persistentVolumeClaims().inNamespace(namespace).withName(name).get();
+      if (claim != null && claim.getMetadata().getDeletionTimestamp() != null) {
+        return new StepOutcome.NotMade("PersistentVolumeClaim " + name + " is being deleted");
+      }
+    }
+    return delete(client.pods().inNamespace(namespace).withName(name), name, delete.uid());
+  }
+
+  private static StepOutcome delete(Resource<?> resource) {
+    resource.delete();
+    return new StepOutcome.Made();
+  }
+
+  /// Only the object that was seen: one made meanwhile under the same name stays.
+  private static <T extends HasMetadata> StepOutcome delete(
+      Resource<T> resource, String name, String uid) {
+    T there = resource.get();
+    if (there == null || !uid.equals(there.getMetadata().getUid())) {
+      return new StepOutcome.NotMade(name + " was deleted or recreated in the meantime");
+    }
+    resource.lockResourceVersion(there.getMetadata().getResourceVersion()).delete();
+    return new StepOutcome.Made();
+  }
+
+  private StepOutcome written(@Nullable HasMetadata object) {
+    if (object != null) {
+      recent.wrote(object);
+    }
+    return new StepOutcome.Made();
+  }
+
+  /// The call goes to the member with this ID, or to the leader by its own word.
+  private StepOutcome onStore(ClusterView view, @Nullable String id, Consumer<MemberEndpoint> call) {
+    for (ObservedMember member : view.observed().members()) {
+      if (member.health() instanceof MemberHealth.Up up
+          && up.memberId().equals(Objects.requireNonNullElse(id, up.leaderId()))) {
+        MemberEndpoint endpoint = view.endpoints().get(member.name());
+        return endpoint == null
+            ? new StepOutcome.NotMade(member.name() + " has no IP address")
+            : tried(endpoint, call);
+      }
+    }
+    return new StepOutcome.NotMade("the leader is not responding");
+  }
+
+  private static StepOutcome tried(MemberEndpoint endpoint, Consumer<MemberEndpoint> call) {
+    try {
+      call.accept(endpoint);
+      return new StepOutcome.Made();
+    } catch (StoreException e) {
+      return new StepOutcome.NotMade(Objects.requireNonNullElse(e.getMessage(), "refused"));
+    }
+  }
+}

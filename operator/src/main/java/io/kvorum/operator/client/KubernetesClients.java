@@ -1,0 +1,85 @@
+package io.kvorum.operator.client;
+
+import io.fabric8.kubernetes.client.Config;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.internal.SSLUtils;
+import io.fabric8.kubernetes.client.jdkhttp.JdkHttpClientFactory;
+import io.kvorum.node.net.tls.Pem;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.util.Base64;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
+
+/// Makes clients of the Kubernetes API.
+public final class KubernetesClients {
+
+  private static final char[] NO_PASSWORD = {};
+
+  private KubernetesClients() {}
+
+  /// A client that logs in as kubectl would. The library alone reads only RSA keys, while k3s and
+  /// Talos give their users other kinds: so the client certificate is taken out of `config` and
+  /// read here.
+  ///
+  /// @throws KubernetesClientException if a certificate or the key cannot be read
+  public static KubernetesClient of(Config config) {
+    var builder =
+        new KubernetesClientBuilder()
+            .withConfig(config)
+            .withHttpClientFactory(new JdkHttpClientFactory());
+    try {
+      String chain = pem(config.getClientCertData(), config.getClientCertFile());
+      String key = pem(config.getClientKeyData(), config.getClientKeyFile());
+      if (chain.isEmpty() || key.isEmpty()) {
+        return builder.build();
+      }
+      config.setClientCertData(null);
+      config.setClientCertFile(null);
+      config.setClientKeyData(null);
+      config.setClientKeyFile(null);
+      KeyManager[] identity = identity(chain, key);
+      TrustManager[] trust = SSLUtils.trustManagers(config);
+      return builder
+          .withHttpClientBuilderConsumer(http -> http.sslContext(identity, trust))
+          .build();
+    } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
+      throw new KubernetesClientException("cannot read the kubeconfig's certificates: " + e.getMessage(), e);
+    }
+  }
+
+  /// A kubeconfig holds the text in base64, and a credential plugin gives it as it is.
+  private static String pem(@Nullable String data, @Nullable String file) throws IOException {
+    if (data == null || data.isEmpty()) {
+      return file == null || file.isEmpty() ? "" : Files.readString(Path.of(file));
+    }
+    return data.contains("-----BEGIN")
+        ? data
+        : new String(Base64.getMimeDecoder().decode(data), StandardCharsets.US_ASCII);
+  }
+
+  private static KeyManager[] identity(String chain, String key)
+      throws IOException, GeneralSecurityException {
+    // PKCS12 would spend a tenth of a second on encrypting what never leaves memory.
+    KeyStore store = KeyStore.getInstance("JKS");
+    store.load(null, NO_PASSWORD);
+    store.setKeyEntry(
+        "user",
+        Pem.privateKey(key),
+        NO_PASSWORD,
+        Pem.certificates(chain).toArray(Certificate[]::new));
+    KeyManagerFactory factory =
+        KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+    factory.init(store, NO_PASSWORD);
+    return factory.getKeyManagers();
+  }
+}

@@ -1,0 +1,44 @@
+package io.kvorum.operator.observe;
+
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// What was applied last, and the version each object had then. An object that has another version
+/// by now was changed by somebody; applying it again puts right what is the operator's, and changes
+/// nothing if nothing is wrong.
+public final class AppliedObjects {
+
+  private record Version(HasMetadata wanted, String uid, Object content) {}
+
+  private final Map<String, Version> versions = new ConcurrentHashMap<>();
+
+  /// Remembers what the API answered when the object was applied.
+  public void remember(HasMetadata wanted, HasMetadata answer) {
+    versions.put(key(wanted), version(wanted, answer));
+  }
+
+  boolean isCurrent(HasMetadata there, HasMetadata wanted) {
+    return Objects.equals(versions.get(key(wanted)), version(wanted, there));
+  }
+
+  private static Version version(HasMetadata wanted, HasMetadata there) {
+    ObjectMeta metadata = there.getMetadata();
+    // A budget's status changes with every Pod. Its generation counts changes of the spec alone.
+    return new Version(
+        wanted,
+        metadata.getUid(),
+        there instanceof PodDisruptionBudget && metadata.getGeneration() != null
+            ? List.of(metadata.getGeneration(), metadata.getLabels(), metadata.getOwnerReferences())
+            : metadata.getResourceVersion());
+  }
+
+  private static String key(HasMetadata object) {
+    return String.join(
+        "/", object.getMetadata().getNamespace(), object.getKind(), object.getMetadata().getName());
+  }
+}

@@ -1,0 +1,33 @@
+package io.kvorum.operator.observe;
+
+import io.kvorum.crds.StoreMember;
+import io.kvorum.operator.plan.ObservedState;
+import io.kvorum.operator.store.MemberEndpoint;
+import io.kvorum.operator.tls.TlsState;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+
+/// One look at a cluster: what the planner decides on, what only the status shows, where members
+/// answer, and the records as they were read.
+public record ClusterView(
+    ObservedState observed,
+    Map<String, Details> details,
+    Map<String, MemberEndpoint> endpoints,
+    Map<String, StoreMember> records,
+    TlsState encryption) {
+
+  /// What the status shows of a member besides. `trouble` is why its Pod does not run, in
+  /// Kubernetes' words; `since` is when the Pod was made.
+  public record Details(
+      String node,
+      String version,
+      int featureLevel,
+      long dbSize,
+      List<String> errors,
+      String trouble,
+      Instant since) {
+
+    public static final Details NONE = new Details("", "", 0, 0, List.of(), "", Instant.MAX);
+  }
+}

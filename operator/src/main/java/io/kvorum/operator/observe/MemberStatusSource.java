@@ -1,0 +1,27 @@
+package io.kvorum.operator.observe;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.kvorum.crds.StoreMember;
+import io.kvorum.operator.plan.ClusterRecord;
+import io.kvorum.operator.plan.MemberListEntry;
+import io.kvorum.operator.plan.ReadResult;
+import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.store.MemberEndpoint;
+import io.kvorum.operator.store.AdminClient.StatusOutcome;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+
+/// What the members of a cluster say. The operator asks them; `kubectl kvorum` cannot reach them,
+/// and reads what the operator has written down.
+public interface MemberStatusSource {
+
+  /// What each member says of itself and where it was asked, by name, and the store's member list.
+  record Answers(
+      Map<String, StatusOutcome> statuses,
+      Map<String, MemberEndpoint> endpoints,
+      ReadResult<List<MemberListEntry>> list) {}
+
+  Answers ask(
+      ClusterSettings settings, ClusterRecord clusterRecord, Collection<StoreMember> records, Map<String, Pod> pods);
+}

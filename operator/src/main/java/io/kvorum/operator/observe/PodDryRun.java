@@ -1,0 +1,167 @@
+package io.kvorum.operator.observe;
+
+import io.kvorum.operator.pods.PodRevision;
+import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.FieldValidateable.Validation;
+import io.kvorum.operator.plan.DesiredState;
+import io.kvorum.operator.plan.PodState;
+import io.kvorum.operator.plan.Step;
+import io.kvorum.operator.pods.ClusterObjects;
+import io.kvorum.operator.pods.PodTemplate;
+import io.kvorum.operator.pods.ApiRejection;
+import io.kvorum.operator.pods.ClusterSettings;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Whether Kubernetes would take the Pod that members shall have by now. It is asked by a dry run
+/// before any Pod makes room for it: one that is refused afterwards leaves a member down.
+final class PodDryRun {
+
+  private static final Duration GOOD_FOR = Duration.ofSeconds(30);
+
+  /// Serials begin with 1, so no member ever has this name.
+  private static final int PLACEHOLDER_SERIAL = 0;
+
+  /// What an admission webhook is said to do that cannot be asked without consequences.
+  private static final String NO_DRY_RUN = "does not support dry run";
+
+  private static final Pattern QUOTA =
+      Pattern.compile(
+          "exceeded quota: \\S+, requested: (?<requested>\\S+), used: (?<used>\\S+), limited: (?<limited>\\S+)");
+
+  private record Answer(String template, String refusal, Instant at) {}
+
+  private final KubernetesClient client;
+  private final Map<String, Answer> answers = new ConcurrentHashMap<>();
+
+  PodDryRun(KubernetesClient client) {
+    this.client = client;
+  }
+
+  /// Why it is refused; empty when it is taken, or when every Pod is like it already.
+  String refusal(ClusterSettings settings, DesiredState desired, Collection<Pod> pods, Instant now) {
+    String fault = PodTemplate.fault(settings);
+    if (!fault.isEmpty()) {
+      return fault;
+    }
+    String template = desired.templates().of(desired.peerScheme());
+    Pod older =
+        pods.stream()
+            .filter(pod -> !template.equals(PodRevision.identity(settings, pod)))
+            .findFirst()
+            .orElse(null);
+    boolean lacksAll = pods.isEmpty() && desired.replicas() > 0;
+    if (older == null && !lacksAll) {
+      answers.remove(settings.uid());
+      return "";
+    }
+    Answer known = answers.get(settings.uid());
+    if (known == null
+        || !known.template().equals(template)
+        || Duration.between(known.at(), now).abs().compareTo(GOOD_FOR) >= 0) {
+
+      known = new Answer(template, ask(settings, desired, older), now);
+      answers.put(settings.uid(), known);
+    }
+    return known.refusal();
+  }
+
+  private String ask(ClusterSettings settings, DesiredState desired, @Nullable Pod older) {
+    Pod wanted =
+        ClusterObjects.pod(
+            settings,
+            new Step.CreatePod(
+                settings.naming().member(PLACEHOLDER_SERIAL),
+                Step.StartsAs.EXISTING,
+                List.of(),
+                desired.peerScheme(),
+                PodState.Role.VOTER,
+                ""));
+    try {
+      client.resource(wanted).dryRun(true).fieldValidation(Validation.STRICT).create();
+      return "";
+    } catch (KubernetesClientException e) {
+      String words = ApiRejection.words(e).orElse("the dry run failed: " + e.getMessage());
+      boolean roomComesBack =
+          older != null && !asksForMore(older, wanted) && fitsInPlaceOf(older, words);
+      // The name is looked at last, when the Pod has passed everything else.
+      boolean nameIsTaken =
+          e.getStatus() != null && "AlreadyExists".equals(e.getStatus().getReason());
+      return roomComesBack || nameIsTaken || words.contains(NO_DRY_RUN) ? "" : words;
+    }
+  }
+
+  /// Whether the words are those of a quota that refuses one Pod more, and would take one that
+  /// replaces another. One that was lowered below what is used takes neither.
+  private static boolean fitsInPlaceOf(Pod older, String words) {
+    Matcher quota = QUOTA.matcher(words);
+    if (!quota.find()) {
+      return false;
+    }
+    Map<String, BigDecimal> room = resources(older);
+    Map<String, BigDecimal> needed = amounts(quota.group("requested"));
+    amounts(quota.group("used")).forEach((name, used) -> needed.merge(name, used, BigDecimal::add));
+    amounts(quota.group("limited"))
+        .forEach((name, limit) -> room.merge(name, limit, BigDecimal::add));
+    return !exceeds(needed, room);
+  }
+
+  /// Reads `cpu=500m,pods=1`, with the names that `resources` gives.
+  private static Map<String, BigDecimal> amounts(String text) {
+    var amounts = new HashMap<String, BigDecimal>();
+    for (String each : text.split(",", -1)) {
+      String[] pair = each.split("=", 2);
+      String name = pair[0].matches(".*[./].*|pods") ? pair[0] : "requests." + pair[0];
+      amounts.put(name, new Quantity(pair[1]).getNumericalAmount());
+    }
+    return amounts;
+  }
+
+  /// Room for a larger one may be there for the first member and not for the last.
+  private static boolean asksForMore(Pod older, Pod wanted) {
+    return exceeds(resources(wanted), resources(older));
+  }
+
+  private static boolean exceeds(Map<String, BigDecimal> amounts, Map<String, BigDecimal> limits) {
+    return amounts.entrySet().stream()
+        .anyMatch(each ->
+            each.getValue().compareTo(limits.getOrDefault(each.getKey(), BigDecimal.ZERO)) > 0);
+  }
+
+  /// What a quota counts: the Pod itself, and requests and limits of all containers together.
+  private static Map<String, BigDecimal> resources(Pod pod) {
+    var sums = new HashMap<>(Map.of("pods", BigDecimal.ONE, "count/pods", BigDecimal.ONE));
+    Stream.concat(
+            pod.getSpec().getContainers().stream(), pod.getSpec().getInitContainers().stream())
+        .map(Container::getResources)
+        .filter(Objects::nonNull)
+        .forEach(asked -> {
+          add(sums, "requests.", asked.getRequests());
+          add(sums, "limits.", asked.getLimits());
+        });
+    return sums;
+  }
+
+  private static void add(
+      Map<String, BigDecimal> sums, String kind, @Nullable Map<String, Quantity> amounts) {
+    if (amounts != null) {
+      amounts.forEach(
+          (name, amount) -> sums.merge(kind + name, amount.getNumericalAmount(), BigDecimal::add));
+    }
+  }
+}

@@ -1,0 +1,260 @@
+package io.kvorum.operator.observe;
+
+import io.kvorum.operator.pods.MemberArguments;
+import io.kvorum.operator.pods.PodRevision;
+import io.fabric8.kubernetes.api.model.ContainerState;
+import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
+import io.fabric8.kubernetes.api.model.ContainerStateWaiting;
+import io.fabric8.kubernetes.api.model.ContainerStatus;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodCondition;
+import io.kvorum.operator.plan.PodState;
+import io.kvorum.operator.plan.PodState.Phase;
+import io.kvorum.operator.plan.PodState.NodeState;
+import io.kvorum.operator.plan.PodState.Role;
+import io.kvorum.operator.plan.PodState.Trouble;
+import io.kvorum.operator.pods.Labels;
+import io.kvorum.operator.pods.PodTemplate;
+import io.kvorum.operator.pods.ClusterSettings;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Reads a Pod as the planner sees it.
+final class PodMapper {
+
+  private static final Set<String> IMAGE_TROUBLES =
+      Set.of("ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull");
+  private static final Set<String> CONFIGURATION_TROUBLES =
+      Set.of("CreateContainerConfigError", "CreateContainerError", "RunContainerError");
+
+  /// A Pod that is still being made by then may lack something.
+  static final Duration SLOW_TO_START = Duration.ofSeconds(45);
+
+  /// Long enough for an image to be pulled, or a volume to be attached or detached.
+  private static final Duration OVERDUE = Duration.ofMinutes(5);
+
+  private PodMapper() {}
+
+  static PodState.Present state(
+      ClusterSettings settings, Pod pod, Optional<Node> node, boolean knowsNodes, Instant now) {
+    boolean ready = isReady(pod);
+    return new PodState.Present(
+        pod.getMetadata().getUid(),
+        pod.getMetadata().getDeletionTimestamp() != null,
+        phase(pod),
+        ready,
+        PodRevision.identity(settings, pod),
+        Role.VOTER.text().equals(label(pod, Labels.ROLE)) ? Role.VOTER : Role.LEARNER,
+        nodeState(pod, node, knowsNodes),
+        trouble(pod, now),
+        ready ? 0 : container(pod).map(ContainerStatus::getRestartCount).orElse(0),
+        exitCode(pod),
+        initialPeerUrls(pod),
+        node.map(each -> label(each, PodTemplate.ZONE)).orElse(""));
+  }
+
+  private static Set<String> initialPeerUrls(Pod pod) {
+    return pod.getSpec() == null
+        ? Set.of()
+        : pod.getSpec().getContainers().stream()
+            .flatMap(container -> container.getArgs().stream())
+            .filter(argument -> argument.startsWith(MemberArguments.INITIAL_CLUSTER))
+            .map(argument -> argument.substring(MemberArguments.INITIAL_CLUSTER.length()))
+            .flatMap(list -> Stream.of(list.split(",", -1)))
+            .map(named -> named.substring(named.indexOf('=') + 1))
+            .collect(Collectors.toSet());
+  }
+
+  static String annotation(HasMetadata object, String key) {
+    Map<String, String> annotations = object.getMetadata().getAnnotations();
+    return annotations == null ? "" : annotations.getOrDefault(key, "");
+  }
+
+  static String label(HasMetadata object, String key) {
+    Map<String, String> labels = object.getMetadata().getLabels();
+    return labels == null ? "" : labels.getOrDefault(key, "");
+  }
+
+  private static Phase phase(Pod pod) {
+    String phase = pod.getStatus() == null ? "" : pod.getStatus().getPhase();
+    return switch (Objects.requireNonNullElse(phase, "")) {
+      case "Running" -> Phase.RUNNING;
+      case "Succeeded", "Failed" -> Phase.FINISHED;
+      default -> Phase.PENDING;
+    };
+  }
+
+  static boolean isReady(Pod pod) {
+    return hasCondition(pod, "Ready", "True", null);
+  }
+
+  private static boolean hasCondition(
+      Pod pod, String type, String status, @Nullable String reason) {
+    return pod.getStatus() != null
+        && pod.getStatus().getConditions() != null
+        && pod.getStatus().getConditions().stream()
+            .anyMatch(c ->
+                type.equals(c.getType())
+                    && status.equals(c.getStatus())
+                    && (reason == null || reason.equals(c.getReason())));
+  }
+
+  private static NodeState nodeState(Pod pod, Optional<Node> node, boolean knowsNodes) {
+    String name = pod.getSpec() == null ? null : pod.getSpec().getNodeName();
+    if (name == null || name.isEmpty()) {
+      return NodeState.UNBOUND;
+    }
+    if (node.isEmpty()) {
+      return knowsNodes ? NodeState.GONE : NodeState.UNKNOWN;
+    }
+    boolean ready =
+        node.get().getStatus() != null
+            && node.get().getStatus().getConditions() != null
+            && node.get().getStatus().getConditions().stream()
+                .anyMatch(c -> "Ready".equals(c.getType()) && "True".equals(c.getStatus()));
+    return ready ? NodeState.READY : NodeState.NOT_READY;
+  }
+
+  private static Trouble trouble(Pod pod, Instant now) {
+    if (pod.getStatus() != null && "Evicted".equals(pod.getStatus().getReason())) {
+      return Trouble.EVICTED;
+    }
+    if (hasCondition(pod, "PodScheduled", "False", "Unschedulable") && !awaitsVolume(pod, now)) {
+      return Trouble.UNSCHEDULABLE;
+    }
+    Optional<ContainerStatus> container = container(pod);
+    String waiting =
+        container
+            .map(ContainerStatus::getState)
+            .map(ContainerState::getWaiting)
+            .map(w -> w.getReason())
+            .orElse("");
+    if (IMAGE_TROUBLES.contains(waiting)) {
+      return Trouble.IMAGE;
+    }
+    if (CONFIGURATION_TROUBLES.contains(waiting)) {
+      return Trouble.CONFIGURATION;
+    }
+    if (dueAt(pod).filter(due -> now.isAfter(due.plus(OVERDUE))).isPresent()) {
+      return Trouble.STUCK;
+    }
+    return end(container).filter(e -> "OOMKilled".equals(e.getReason())).isPresent()
+            && !isReady(pod)
+        ? Trouble.OUT_OF_MEMORY
+        : Trouble.NONE;
+  }
+
+  /// The scheduler refuses every new Pod until its volume is provisioned.
+  static boolean awaitsVolume(Pod pod, Instant now) {
+    return words(pod).contains("unbound immediate PersistentVolumeClaims")
+        && now.isBefore(created(pod).plus(SLOW_TO_START));
+  }
+
+  /// The end of its grace period, or since when it could have started; empty if it runs.
+  private static Optional<Instant> dueAt(Pod pod) {
+    return Optional.ofNullable(pod.getMetadata().getDeletionTimestamp())
+        .map(Instant::parse)
+        .or(() -> Optional.of(readinessSince(pod)).filter(_ -> isBeingCreated(pod)));
+  }
+
+  /// Whether a node has taken it and has not started its containers yet.
+  static boolean isBeingCreated(Pod pod) {
+    return phase(pod) == Phase.PENDING && hasCondition(pod, "PodScheduled", "True", null);
+  }
+
+  /// Since when it is ready, or not.
+  static Instant readinessSince(Pod pod) {
+    return Stream.ofNullable(pod.getStatus())
+        .flatMap(status -> status.getConditions().stream())
+        .filter(condition -> "Ready".equals(condition.getType()))
+        .findFirst()
+        .map(PodCondition::getLastTransitionTime)
+        .map(Instant::parse)
+        .orElseGet(() -> created(pod));
+  }
+
+  static Instant created(Pod pod) {
+    String created = pod.getMetadata().getCreationTimestamp();
+    return created == null ? Instant.EPOCH : Instant.parse(created);
+  }
+
+  /// Why it does not run, in Kubernetes' words; empty when it says nothing.
+  static String words(Pod pod) {
+    if (pod.getStatus() == null) {
+      return "";
+    }
+    Stream<String> unscheduled =
+        pod.getStatus().getConditions().stream()
+            .filter(c -> "PodScheduled".equals(c.getType()) && "False".equals(c.getStatus()))
+            .map(PodCondition::getMessage);
+    Stream<String> waiting =
+        container(pod)
+            .map(ContainerStatus::getState)
+            .map(ContainerState::getWaiting)
+            .map(ContainerStateWaiting::getMessage)
+            .stream();
+    return Stream.concat(unscheduled, waiting).filter(Objects::nonNull).findFirst().orElse("");
+  }
+
+  private static OptionalInt exitCode(Pod pod) {
+    return end(container(pod))
+        .map(ContainerStateTerminated::getExitCode)
+        .map(OptionalInt::of)
+        .orElse(OptionalInt.empty());
+  }
+
+  /// The latest end of the container: the one it is in, or the one before the current run.
+  private static Optional<ContainerStateTerminated> end(Optional<ContainerStatus> container) {
+    return container
+        .map(ContainerStatus::getState)
+        .map(ContainerState::getTerminated)
+        .or(() -> container.map(ContainerStatus::getLastState).map(ContainerState::getTerminated));
+  }
+
+  private static Optional<ContainerStatus> container(Pod pod) {
+    return pod.getStatus() == null || pod.getStatus().getContainerStatuses() == null
+        ? Optional.empty()
+        : pod.getStatus().getContainerStatuses().stream().filter(PodMapper::isStore).findFirst();
+  }
+
+  private static boolean isStore(ContainerStatus container) {
+    return PodTemplate.CONTAINER.equals(container.getName());
+  }
+
+  /// The sidecar or init container that keeps the Pod from being ready; empty if none does.
+  ///
+  /// @param late whether one counts that Kubernetes has no complaint about
+  static String otherContainer(Pod pod, boolean late) {
+    if (pod.getStatus() == null
+        || isReady(pod)
+        || pod.getMetadata().getDeletionTimestamp() != null) {
+      return "";
+    }
+    var others = new ArrayList<ContainerStatus>(pod.getStatus().getInitContainerStatuses());
+    others.removeIf(init -> init.getState() != null && init.getState().getTerminated() != null);
+    others.addAll(pod.getStatus().getContainerStatuses());
+    for (ContainerStatus other : others) {
+      String why =
+          Optional.ofNullable(other.getState())
+              .map(ContainerState::getWaiting)
+              .map(ContainerStateWaiting::getMessage)
+              .orElse("");
+      if (!isStore(other) && !Boolean.TRUE.equals(other.getReady()) && (late || !why.isEmpty())) {
+        return "container %s is not ready%s"
+            .formatted(other.getName(), why.isEmpty() ? "" : ": " + why);
+      }
+    }
+    return "";
+  }
+}

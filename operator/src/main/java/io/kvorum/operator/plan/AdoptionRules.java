@@ -1,0 +1,90 @@
+package io.kvorum.operator.plan;
+
+import io.kvorum.operator.plan.ClusterRecord.Kind;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// What a cluster does about an earlier one of its name, before it is formed: two clusters behind
+/// one Service would answer in turns.
+final class AdoptionRules {
+
+  /// Why a volume without a record gets one.
+  static final String TAKEN_UP = "its volume already exists";
+
+  private AdoptionRules() {}
+
+  /// Members that run without an owner are taken over. Volumes that were kept are taken up or left
+  /// alone as the owner says, and until then nothing is formed.
+  static Optional<Step> begin(Situation s) {
+    ObservedState.Earlier earlier = s.observed().leftovers().earlier();
+    if (s.clusterRecord().bootstrapped()) {
+      return Optional.empty();
+    }
+    if (!earlier.ending().isEmpty()) {
+      return Optional.of(
+          new Step.Wait(
+              "a previous cluster with this name is still being deleted: "
+                  + String.join(", ", earlier.ending())));
+    }
+    if (earlier.members()) {
+      return Optional.of(new Step.Inherit("adopting the running members of a previous cluster with this name"));
+    }
+    List<String> volumes = s.observed().existingVolumes();
+    if (volumes.isEmpty() || !s.observed().members().isEmpty()) {
+      return Optional.empty();
+    }
+    return switch (s.desired().existingVolumes()) {
+      case IGNORE -> Optional.empty();
+      case UNDECIDED ->
+          Optional.of(
+              new Step.Wait(
+                  ("PersistentVolumeClaims %s hold data of a previous cluster with this name;" + " set spec.storage.existingVolumes to Adopt to use the data, or to Ignore to" + " start empty")
+                      .formatted(String.join(", ", volumes))));
+      case ADOPT -> Optional.of(adopt(s, earlier, volumes));
+    };
+  }
+
+  /// Of two clusters one would have to give way, with data that nobody else has.
+  private static Step adopt(Situation s, ObservedState.Earlier earlier, List<String> volumes) {
+    String reason = "spec.storage.existingVolumes is Adopt";
+    if (earlier.areSeveral()) {
+      return new Step.Wait(
+          ("PersistentVolumeClaims hold data of several previous clusters with this" + " name: %s; remove the label kvorum.io/cluster from those you do not want to" + " adopt")
+              .formatted(
+                  earlier.volumes().stream()
+                      .map(each -> String.join(", ", each))
+                      .collect(Collectors.joining(" from one, ", "", " from another"))));
+    }
+    return earlier.volumes().isEmpty()
+        ? new Step.SaveClusterRecord(
+            s.formed(null)
+                .begin(Kind.TAKE_UP_VOLUMES, volumes.getFirst(), s.observed().now(), reason),
+            "starting the cluster from its existing volumes")
+        : new Step.Inherit(reason);
+  }
+
+  /// Each volume without a record gets its member back: until a cluster that was formed is heard
+  /// for the first time, and when there are fewer records than it had voters. Who is a member they
+  /// find out by themselves, from their data.
+  static Stream<Step> takeUp(Situation s) {
+    long recorded =
+        s.observed().members().stream().filter(m -> m.record().memberId() != null).count();
+    boolean recordsAreLost = recorded < s.observed().lastVoters() && !s.hibernates();
+    boolean unheard = s.clusterRecord().clusterId() == null;
+    return s.clusterRecord().bootstrapped() && !s.listKnown() && (unheard || recordsAreLost)
+        ? s.observed().leftovers().volumes().entrySet().stream()
+            .map(volume -> takeUp(s, volume.getKey(), volume.getValue()))
+        : Stream.empty();
+  }
+
+  private static Step takeUp(Situation s, String name, Scheme scheme) {
+    return new Step.CreateRecord(
+        name,
+        s.naming().serial(name).orElseThrow(),
+        true,
+        s.naming().peerUrl(name, scheme),
+        TAKEN_UP);
+  }
+}

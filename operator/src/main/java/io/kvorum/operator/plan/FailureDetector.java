@@ -1,0 +1,178 @@
+package io.kvorum.operator.plan;
+
+import io.kvorum.operator.plan.PodState.NodeState;
+import java.util.List;
+import java.util.Set;
+
+/// Judges a member that is not well.
+///
+/// The texts hold no counters and no times: they stand in records, which are written only when they
+/// change.
+final class FailureDetector {
+
+  /// With this code a store ends that finds an empty data directory under an identity in use.
+  static final int EXIT_IDENTITY_LOST = 64;
+
+  /// With these a member ends whose log or state is damaged, or differs from that of the others.
+  private static final Set<Integer> EXIT_DAMAGED = Set.of(66, 67);
+
+  /// With this a member ends that can't load one of its libraries. A new volume would not help.
+  private static final int EXIT_BROKEN_INSTALLATION = 69;
+
+  /// With this a member ends whose data or cluster is of a newer version. Nothing is damaged.
+  private static final int EXIT_TOO_OLD = 68;
+
+  private final DesiredState desired;
+  private final List<String> provenTemplates;
+
+  /// `provenTemplates` are those that members which are well run.
+  FailureDetector(DesiredState desired, List<String> provenTemplates) {
+    this.desired = desired;
+    this.provenTemplates = provenTemplates;
+  }
+
+  MemberDiagnosis of(ObservedMember member) {
+    return switch (member.health()) {
+      case MemberHealth.WrongCluster(var id) when runs(member) ->
+          new MemberDiagnosis.DataGone("it reports a different cluster ID: " + id);
+      case MemberHealth.WrongCluster _ -> ofSilent(member);
+      case MemberHealth.Up up when isAnother(member, up) ->
+          new MemberDiagnosis.Recovering("another member responds at its address");
+      case MemberHealth.Up up ->
+          new MemberDiagnosis.Recovering(
+              up.leaderId().isEmpty()
+                  ? "it has no leader"
+                  : "it has not applied its promotion to voter yet");
+      case MemberHealth.Silent _ -> ofSilent(member);
+    };
+  }
+
+  /// The address of a Pod that does not run may be another Pod's by now.
+  private static boolean runs(ObservedMember member) {
+    return member.isReady()
+        && member.pod() instanceof PodState.Present pod
+        && pod.node() == NodeState.READY;
+  }
+
+  private static boolean isAnother(ObservedMember member, MemberHealth.Up up) {
+    String id = member.record().memberId();
+    return id != null && !id.equals(up.memberId());
+  }
+
+  private MemberDiagnosis ofSilent(ObservedMember member) {
+    String dataGone = dataGone(member);
+    if (!dataGone.isEmpty()) {
+      return new MemberDiagnosis.DataGone(dataGone);
+    }
+    return switch (member.pod()) {
+      case PodState.Absent() -> new MemberDiagnosis.Recovering("its Pod is missing");
+      case PodState.Present pod -> ofSilentPod(pod);
+    };
+  }
+
+  /// Why the data a member is known by cannot be under it any more; empty when it may be.
+  static String dataGone(ObservedMember member) {
+    if (member.pod() instanceof PodState.Present pod
+        && pod.exitCode().orElse(0) == EXIT_IDENTITY_LOST) {
+      return "its data directory is empty";
+    }
+    boolean mayLackVolume =
+        !DataSafety.isForeign(member)
+            && member.record().volumeUid() == null
+            && !member.record().phase().votes();
+    if (mayLackVolume) {
+      return "";
+    }
+    return switch (member.volume()) {
+      case ReadResult.Unknown<VolumeState> _ -> "";
+      case ReadResult.Known<VolumeState>(VolumeState.Absent()) -> "its volume is gone";
+      case ReadResult.Known<VolumeState>(VolumeState.Foreign()) ->
+          "its PersistentVolumeClaim name is taken by an unrelated claim";
+      case ReadResult.Known<VolumeState>(VolumeState.Present volume) -> dataGone(member, volume);
+    };
+  }
+
+  private static String dataGone(ObservedMember member, VolumeState.Present volume) {
+    String known = member.record().volumeUid();
+    if (known != null && !volume.uid().equals(known)) {
+      return "its PersistentVolumeClaim was deleted and recreated";
+    }
+    if (volume.lost()) {
+      return "its volume is lost";
+    }
+    return volume.terminating() && !DataSafety.isHeld(member.pod())
+        ? "its volume is being deleted"
+        : "";
+  }
+
+  private MemberDiagnosis ofSilentPod(PodState.Present pod) {
+    if (pod.node() == NodeState.NOT_READY || pod.node() == NodeState.GONE) {
+      return nodeLost(pod.node() == NodeState.GONE ? "its node is gone" : "its node is not ready");
+    }
+    return switch (pod.trouble()) {
+      case UNSCHEDULABLE -> nodeLost("its Pod cannot be scheduled");
+      case IMAGE -> new MemberDiagnosis.NeedsUser("its image cannot be pulled");
+      case CONFIGURATION -> new MemberDiagnosis.NeedsUser("its container cannot be created");
+      case OUT_OF_MEMORY -> new MemberDiagnosis.NeedsUser("it ran out of memory");
+      case EVICTED -> new MemberDiagnosis.NeverReplaced("its Pod was evicted");
+      case STUCK -> ofStuck(pod);
+      case NONE -> ofTroubleFree(pod);
+    };
+  }
+
+  /// This is all that shows of a lost node where Nodes can't be read.
+  private MemberDiagnosis ofStuck(PodState.Present pod) {
+    String why = pod.terminating() ? "its Pod is stuck terminating" : "its Pod is stuck starting";
+    return pod.node() == NodeState.UNKNOWN
+        ? nodeLost(why + " (its node may be lost)")
+        : new MemberDiagnosis.Failed(why);
+  }
+
+  private MemberDiagnosis nodeLost(String why) {
+    return desired.failurePolicy().replaceWhenNodeLost()
+        ? new MemberDiagnosis.Failed(why)
+        : new MemberDiagnosis.NeedsUser(why + ", and failurePolicy.nodeLost is Wait");
+  }
+
+  private MemberDiagnosis ofTroubleFree(PodState.Present pod) {
+    if (pod.terminating()) {
+      return new MemberDiagnosis.Recovering("its Pod is terminating");
+    }
+    if (pod.ready()) {
+      return new MemberDiagnosis.NeverReplaced(
+          "its Pod is ready, but the operator cannot reach it");
+    }
+    if (pod.exitCode().orElse(0) == EXIT_BROKEN_INSTALLATION) {
+      return new MemberDiagnosis.NeedsUser("its image is missing a library that is named in its log");
+    }
+    if (pod.exitCode().orElse(0) == EXIT_TOO_OLD) {
+      return new MemberDiagnosis.NeedsUser(
+          "its version is too old for this cluster; set spec.version back to the newer version");
+    }
+    // Another version may take sound data for damaged.
+    if (EXIT_DAMAGED.contains(pod.exitCode().orElse(0))
+        && provenTemplates.contains(pod.template())) {
+      return new MemberDiagnosis.Failed("its data is damaged");
+    }
+    if (pod.restarts() < desired.failurePolicy().crashLoopRestarts()) {
+      return new MemberDiagnosis.Recovering("it is starting");
+    }
+    String why = "it is crash-looping";
+    return provenTemplates.contains(pod.template())
+        ? new MemberDiagnosis.Failed(why)
+        : new MemberDiagnosis.NeedsUser(
+            why + " with settings that no healthy member uses; revert the last spec change");
+  }
+
+  /// The proof text of a member, if its template counts as proof.
+  static boolean provesTemplate(ObservedMember member) {
+    return member.answers() && member.pod() instanceof PodState.Present;
+  }
+
+  static String template(ObservedMember member) {
+    return switch (member.pod()) {
+      case PodState.Absent() -> "";
+      case PodState.Present pod -> pod.template();
+    };
+  }
+}

@@ -1,0 +1,396 @@
+package io.kvorum.operator.plan;
+
+import io.kvorum.operator.plan.ClusterRecord.Kind;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+
+/// Who belongs to the cluster. Called only with a known list and a quorum of well voters.
+final class MembershipRules {
+
+  /// A learner blocks every other change of its kind; one that did not even start by then never
+  /// will.
+  static final Duration LEARNER_START_LIMIT = Duration.ofMinutes(10);
+
+  private MembershipRules() {}
+
+  /// More voters than wanted: one of them goes, the worst first.
+  static Optional<Step> removeSurplus(Situation s) {
+    List<ListedMember> own = s.ownVoters();
+    if (own.size() <= s.size()) {
+      return Optional.empty();
+    }
+    ListedMember victim = victim(s, own);
+    String reason =
+        count(s)
+            + (victim.healthy() ? "" : "; " + s.diagnose(victim).why())
+            + (isLeaving(s, victim) ? "; " + whyLeaving(s, victim) : "");
+    if (!victim.healthy() || !s.isToBeReplaced(victim)) {
+      return Optional.of(remove(s, victim, reason));
+    }
+    return awaitHealthyVoters(s).or(() -> Optional.of(removeOnRequest(s, victim, reason)));
+  }
+
+  /// The cluster remembers the replacement, because the request may be deleted before the old
+  /// volume's fate is decided.
+  private static Step removeOnRequest(Situation s, ListedMember victim, String reason) {
+    if (s.wasReplaced(victim.name())) {
+      return remove(s, victim, reason);
+    }
+    Instant now = s.observed().now();
+    return new Step.SaveClusterRecord(
+        s.clusterRecord()
+            .replacing(new ClusterRecord.Replacement(victim.name(), now, whyLeaving(s, victim)))
+            .begin(Kind.REMOVE_MEMBER, victim.name(), now, reason),
+        Kind.REMOVE_MEMBER.text() + " begins: " + reason);
+  }
+
+  private static String whyLeaving(Situation s, ListedMember listed) {
+    return s.isToBeReplaced(listed)
+        ? OperationRules.requester(s) + " requested its replacement"
+        : "its volume is being deleted";
+  }
+
+  /// One that has to leave and can; then one that is not well before one that is, one of the
+  /// fullest zone before others, any before the leader, the newest before older ones; one whose
+  /// removal is under way before all of its kind.
+  private static ListedMember victim(Situation s, List<ListedMember> own) {
+    return own.stream()
+        .min(
+            Comparator.comparing((ListedMember listed) -> !(isLeaving(s, listed) && s.mayLose(listed)))
+                .thenComparing(ListedMember::healthy)
+                .thenComparingLong(
+                    listed -> -own.stream().filter(other -> other.zone().equals(listed.zone())).count())
+                .thenComparing(s::leads)
+                .thenComparing(listed -> !s.operationIs(Kind.REMOVE_MEMBER, listed.name()))
+                .thenComparing(Comparator.comparingInt(Situation::serial).reversed()))
+        .orElseThrow();
+  }
+
+  private static boolean isLeaving(Situation s, ListedMember listed) {
+    return s.leaving().filter(listed::equals).isPresent();
+  }
+
+  private static Step remove(Situation s, ListedMember victim, String reason) {
+    if (!s.mayLose(victim)) {
+      return tooFewWithout(victim);
+    }
+    Step step =
+        s.leads(victim)
+            ? moveLeader(s, victim, reason)
+            : new Step.RemoveMember(victim.name(), victim.entry().id(), reason);
+    return s.within(Kind.REMOVE_MEMBER, victim.name(), reason, step);
+  }
+
+  private static Step tooFewWithout(ListedMember listed) {
+    return new Step.Wait("removing %s would leave too few healthy voters for a quorum".formatted(listed.name()));
+  }
+
+  static Step moveLeader(Situation s, ListedMember leader, String reason) {
+    return s.successorOf(leader)
+        .<Step>map(to ->
+            new Step.MoveLeader(
+                leader.entry().id(), to.entry().id(), leader.name() + " is the leader and must step down: " + reason))
+        .orElseGet(() -> new Step.Wait("no healthy voter can take over leadership from " + leader.name()));
+  }
+
+  /// A voter that will not come back makes room for a new member. One whose data is gone is first,
+  /// for it waits for no successor; then one whose replacement has begun.
+  static Optional<Step> replaceFailed(Situation s) {
+    return s.ownVoters().stream()
+        .filter(listed -> !listed.healthy() && due(s, listed))
+        .min(
+            Comparator.comparing((ListedMember listed) -> s.diagnose(listed) instanceof MemberDiagnosis.Failed)
+                .thenComparing(listed -> !s.wasReplaced(listed.name())))
+        .map(listed -> replace(s, listed, diagnosisOfDue(s, listed)));
+  }
+
+  /// A member that is replaced on request counts as failed, unless its data is gone.
+  private static MemberDiagnosis diagnosisOfDue(Situation s, ListedMember listed) {
+    MemberDiagnosis diagnosis = s.diagnose(listed);
+    return s.isToBeReplaced(listed) && !(diagnosis instanceof MemberDiagnosis.DataGone)
+        ? new MemberDiagnosis.Failed(diagnosis.why() + "; " + whyLeaving(s, listed))
+        : diagnosis;
+  }
+
+  /// A request waits for no policy, only for a learner that is about to take the place anyway.
+  private static boolean due(Situation s, ListedMember listed) {
+    if (s.isToBeReplaced(listed) && s.learners().stream().allMatch(each -> each.member() == null)) {
+      return true;
+    }
+    if (!s.desired().failurePolicy().replaceAutomatically()) {
+      return false;
+    }
+    return switch (s.diagnose(listed)) {
+      case MemberDiagnosis.Recovering _ -> false;
+      case MemberDiagnosis.NeverReplaced _ -> false;
+      case MemberDiagnosis.NeedsUser _ -> false;
+      case MemberDiagnosis.DataGone _ -> true;
+      case MemberDiagnosis.Failed _ -> waitedLongEnough(s, listed);
+    };
+  }
+
+  /// Between two replacements the cluster rests, for the load of one can make others look dead. Who
+  /// was down before the latest began is no such case.
+  private static boolean waitedLongEnough(Situation s, ListedMember listed) {
+    StoreMemberRecord.Outage outage = listed.member() == null ? null : listed.member().record().outage();
+    if (outage == null) {
+      return false;
+    }
+    Instant now = s.observed().now();
+    ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
+    var policy = s.desired().failurePolicy();
+    boolean rested =
+        latest == null
+            || latest.member().equals(listed.name())
+            || outage.since().isBefore(latest.at())
+            || !now.isBefore(latest.at().plus(policy.minTimeBetweenReplacements()));
+    return rested && !now.isBefore(outage.since().plus(policy.replaceAfter()));
+  }
+
+  /// Who takes the place gets a name first. While the old member's data may be intact, the new one
+  /// also gets a node before the old one is given up: what keeps the one from running may keep the
+  /// other, too.
+  private static Step replace(Situation s, ListedMember failed, MemberDiagnosis diagnosis) {
+    String why = diagnosis.why();
+    if (!s.mayLose(failed)) {
+      return tooFewWithout(failed);
+    }
+    Optional<String> successor =
+        s.operation()
+            .filter(o -> o.kind() == Kind.REPLACE_MEMBER && isNew(s, o.target()))
+            .filter(o -> s.wasReplaced(failed.name()) && !isStranded(s, o))
+            .map(ClusterRecord.Operation::target);
+    if (successor.isEmpty()) {
+      var replacement = new ClusterRecord.Replacement(failed.name(), s.observed().now(), why);
+      return begin(
+          s,
+          s.clusterRecord().replacing(replacement),
+          Kind.REPLACE_MEMBER,
+          "replaces " + failed.name() + ": " + why);
+    }
+    return Optional.of(successor.get())
+        .filter(_ -> diagnosis instanceof MemberDiagnosis.Failed)
+        .flatMap(name -> holdsCapacity(failed) ? prepare(s, name) : place(s, name))
+        .orElseGet(() -> new Step.RemoveMember(failed.name(), failed.entry().id(), why));
+  }
+
+  /// Whether its container runs and fails where others do not. Its successor may need the room that
+  /// its Pod takes, on a node or in a quota.
+  private static boolean holdsCapacity(ListedMember failed) {
+    return failed.member() != null
+        && failed.member().pod() instanceof PodState.Present pod
+        && pod.node() == PodState.NodeState.READY
+        && pod.phase() == PodState.Phase.RUNNING
+        && !pod.ready()
+        && !pod.terminating();
+  }
+
+  /// Whether a successor's empty volume ties it to a node that is lost, or can't be mounted:
+  /// another one tries anew.
+  private static boolean isStranded(Situation s, ClusterRecord.Operation replacement) {
+    ObservedMember successor = s.member(replacement.target());
+    return successor != null
+        && successor.pod() instanceof PodState.Present pod
+        && switch (pod.node()) {
+          case READY, UNKNOWN -> pod.trouble() == PodState.Trouble.STUCK;
+          case NOT_READY, GONE -> true;
+          case UNBOUND ->
+              s.observed().now().isAfter(replacement.startedAt().plus(LEARNER_START_LIMIT));
+        };
+  }
+
+  /// What comes before a member is announced to the store: its record, and a place for its data.
+  private static Optional<Step> prepare(Situation s, String name) {
+    ObservedMember next = s.member(name);
+    if (next == null) {
+      int serial = s.naming().serial(name).orElseThrow();
+      String url = s.naming().peerUrl(name, s.schemeInUse());
+      return Optional.of(new Step.CreateRecord(name, serial, false, url, whyAdd(s)));
+    }
+    return next.record().volumeUid() == null ? Optional.of(s.createVolume(next)) : Optional.empty();
+  }
+
+  /// What is left to do until a node has started the Pod of a member that is not announced yet.
+  private static Optional<Step> place(Situation s, String name) {
+    Optional<Step> step = prepare(s, name);
+    ObservedMember next = s.member(name);
+    if (step.isPresent() || next == null) {
+      return step;
+    }
+    return switch (next.pod()) {
+      case PodState.Absent() ->
+          Optional.of(
+              RepairRules.createPod(s, next, Step.StartsAs.EXISTING, "it must be running before the failed member is removed"));
+      case PodState.Present pod
+          when !pod.terminating()
+              && (s.renewable(next, pod) || pod.phase() == PodState.Phase.FINISHED) ->
+          Optional.of(DataSafety.withoutPod(next, pod, "retrying with the current Pod spec"));
+      case PodState.Present pod ->
+          pod.node().mayBeReady()
+                  && pod.phase() == PodState.Phase.RUNNING
+                  && pod.trouble() == PodState.Trouble.NONE
+              ? Optional.empty()
+              : Optional.of(new Step.Wait(name + " must start before the failed member is removed"));
+    };
+  }
+
+  /// A learner is promoted as soon as the store agrees, or taken away when it is of no use.
+  static Optional<Step> promoteLearner(Situation s) {
+    if (s.awaitsSecondLearner()) {
+      return Optional.empty();
+    }
+    List<Step> steps =
+        s.learners().stream()
+            .sorted(Comparator.comparingInt(Situation::serial))
+            .flatMap(learner -> promoteOrRemove(s, learner).stream())
+            .toList();
+    return steps.stream()
+        .filter(step -> !(step instanceof Step.Wait))
+        .findFirst()
+        .or(() -> steps.stream().findFirst());
+  }
+
+  /// Somebody else's learner is theirs, and in the way only of ours.
+  private static Optional<Step> promoteOrRemove(Situation s, ListedMember learner) {
+    if (learner.member() != null) {
+      return Optional.of(promoteOrRemove(s, learner, learner.member()));
+    }
+    return s.ownVoters().size() < s.wanted()
+        ? Optional.of(new Step.Wait("learner " + learner.name() + " was not added by the operator and blocks new members"))
+        : Optional.empty();
+  }
+
+  private static Step promoteOrRemove(Situation s, ListedMember listed, ObservedMember learner) {
+    String useless = whyUseless(s, listed, learner);
+    if (!useless.isEmpty()) {
+      return s.within(
+          Kind.REMOVE_MEMBER,
+          learner.name(),
+          useless,
+          new Step.RemoveMember(learner.name(), listed.entry().id(), useless));
+    }
+    if (!listed.healthy()) {
+      return new Step.Wait(
+          s.diagnose(listed) instanceof MemberDiagnosis.Recovering
+              ? learner.name() + " is starting as a learner"
+              : "learner %s is unhealthy: %s".formatted(learner.name(), s.diagnose(listed).why()));
+    }
+    int votersAfter = s.voters().size() + 1;
+    if (s.healthyVoters() + 1 < Situation.quorum(votersAfter)) {
+      return new Step.Wait("promoting " + learner.name() + " would leave too few healthy voters for a quorum");
+    }
+    return joining(
+        s,
+        learner.name(),
+        "the learner is healthy",
+        new Step.Promote(learner.name(), listed.entry().id(), "the learner is healthy"));
+  }
+
+  private static String whyUseless(Situation s, ListedMember listed, ObservedMember learner) {
+    if (s.ownVoters().size() >= s.wanted()) {
+      return "it is no longer needed";
+    }
+    if (DataSafety.losesVolumeWithPod(learner)) {
+      return "its volume is being deleted";
+    }
+    if (s.asksForAnotherSize(learner)) {
+      return "its unbound PersistentVolumeClaim does not match spec.storage.size";
+    }
+    if (listed.healthy()) {
+      return "";
+    }
+    if (s.failureDetector().of(learner) instanceof MemberDiagnosis.DataGone(String why)) {
+      return why;
+    }
+    // By the operator's own clock where possible: that of the API server may differ.
+    Instant limit =
+        s.operation()
+            .filter(o -> o.kind() == Kind.ADD_MEMBER || o.kind() == Kind.REPLACE_MEMBER)
+            .map(ClusterRecord.Operation::startedAt)
+            .orElse(learner.createdAt())
+            .plus(LEARNER_START_LIMIT);
+    boolean late = !learner.answers() && !s.observed().now().isBefore(limit);
+    return late ? "it did not start within " + LEARNER_START_LIMIT.toMinutes() + " minutes" : "";
+  }
+
+  /// Runs within the operation that brings the member in, be it for growth or for a replacement.
+  private static Step joining(Situation s, String name, String reason, Step step) {
+    return isJoining(s, name) ? step : s.begin(Kind.ADD_MEMBER, name, reason);
+  }
+
+  /// Two learners share the operation of either.
+  private static boolean isJoining(Situation s, String name) {
+    return s.operationIs(Kind.REPLACE_MEMBER, name)
+        || s.listedMembers().stream().anyMatch(listed -> s.operationIs(Kind.ADD_MEMBER, listed.name()));
+  }
+
+  /// Nothing new is begun while a voter is not well, for whatever reason.
+  static Optional<Step> awaitHealthyVoters(Situation s) {
+    return s.voters().stream()
+        .filter(listed -> !listed.healthy())
+        .filter(listed -> !s.operationIs(Kind.UPDATE_MEMBER, listed.name()))
+        .findFirst()
+        .map(listed -> new Step.Wait(listed.name() + " is unhealthy: " + s.diagnose(listed).why()));
+  }
+
+  /// Fewer members than wanted: one is announced, first here, then to the store.
+  static Optional<Step> add(Situation s) {
+    if (s.ownVoters().size() >= s.wanted()) {
+      return Optional.empty();
+    }
+    if (s.healthyVoters() < s.voters().size()) {
+      return Optional.of(new Step.Wait("a member can be added only while all voters are healthy"));
+    }
+    return Optional.of(
+        s.operation()
+            .filter(o -> o.kind() == Kind.ADD_MEMBER || o.kind() == Kind.REPLACE_MEMBER)
+            .filter(o -> isNew(s, o.target()))
+            .map(o -> prepare(s, o.target()).orElseGet(() -> announce(s, o.target())))
+            .orElseGet(() -> begin(s, s.clusterRecord(), Kind.ADD_MEMBER, whyAdd(s))));
+  }
+
+  /// A target that can still become a member: the newest serial, without record or with one that
+  /// has no ID and has not lost its volume.
+  private static boolean isNew(Situation s, String target) {
+    ObservedMember there = s.member(target);
+    return s.naming().serial(target).orElse(0) == s.clusterRecord().lastSerial()
+        && (there == null || (there.record().memberId() == null && !hasLostVolume(there)));
+  }
+
+  private static boolean hasLostVolume(ObservedMember member) {
+    return member.record().volumeUid() != null
+        && member.volume() instanceof ReadResult.Known<VolumeState>
+        && !DataSafety.dataIsThere(member);
+  }
+
+  private static Step announce(Situation s, String name) {
+    String url = Objects.requireNonNull(s.member(name)).record().peerUrl();
+    return new Step.AddLearner(name, url, whyAdd(s));
+  }
+
+  private static String count(Situation s) {
+    int members = s.ownVoters().size();
+    return "the cluster has %d %s and should have %d".formatted(members, members == 1 ? "member" : "members", s.size());
+  }
+
+  private static String whyAdd(Situation s) {
+    return s.leaving()
+        .map(listed ->
+            s.isToBeReplaced(listed)
+                ? "replaces %s, as requested by %s".formatted(listed.name(), OperationRules.requester(s))
+                : "replaces %s, whose volume is being deleted".formatted(listed.name()))
+        .orElseGet(() -> count(s));
+  }
+
+  private static Step begin(Situation s, ClusterRecord clusterRecord, Kind kind, String reason) {
+    int serial = s.nextSerial();
+    String name = s.naming().member(serial);
+    return new Step.SaveClusterRecord(
+        clusterRecord.allocate(serial).begin(kind, name, s.observed().now(), reason),
+        kind.text() + " begins with " + name + ": " + reason);
+  }
+}

@@ -1,0 +1,42 @@
+package io.kvorum.operator.plan;
+
+import java.time.Instant;
+
+/// One member the operator has a record of, with everything seen of it.
+public record ObservedMember(
+    String name,
+    int serial,
+    boolean seed,
+    Instant createdAt,
+    StoreMemberRecord record,
+    PodState pod,
+    ReadResult<VolumeState> volume,
+    MemberHealth health) {
+
+  /// The zone that its Pod runs in; empty if that is unknown.
+  public String zone() {
+    return pod instanceof PodState.Present there ? there.zone() : "";
+  }
+
+  /// Whether Kubernetes finds its Pod ready. The Pod of a deleted node keeps its last status for a
+  /// minute: that counts only while the member answers.
+  public boolean isReady() {
+    return pod instanceof PodState.Present there
+        && there.ready()
+        && !there.terminating()
+        && (there.node() != PodState.NodeState.GONE || answers());
+  }
+
+  /// Whether it answers and sees no leader, for longer than its readiness probe bears.
+  public boolean isCutOff() {
+    return answers() && !seesLeader() && !isReady();
+  }
+
+  public boolean seesLeader() {
+    return health instanceof MemberHealth.Up up && !up.leaderId().isEmpty();
+  }
+
+  public boolean answers() {
+    return health instanceof MemberHealth.Up;
+  }
+}

@@ -1,0 +1,82 @@
+package io.kvorum.operator.plan;
+
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/// A StoreOperation that has not finished: something that a person asks for once.
+///
+/// @param member whom its spec names; empty if the operator shall choose
+/// @param startedAt when it was its turn; null before
+public record OperationRequest(
+    String name,
+    String uid,
+    Type type,
+    String member,
+    Progress progress,
+    @Nullable Instant startedAt) {
+
+  /// What is asked for.
+  public enum Type {
+    MOVE_LEADER("MoveLeader"),
+    REPLACE_MEMBER("ReplaceMember");
+
+    private final String text;
+
+    Type(String text) {
+      this.text = text;
+    }
+
+    public String text() {
+      return text;
+    }
+  }
+
+  /// Invariant: a request only moves down this list, and the last two are final.
+  public enum Phase {
+    /// An older request comes first.
+    QUEUED("Pending"),
+    /// It is its turn, and the cluster is not fit for it yet.
+    WAITING("Pending"),
+    RUNNING("Running"),
+    SUCCEEDED("Succeeded"),
+    FAILED("Failed");
+
+    private final String text;
+
+    Phase(String text) {
+      this.text = text;
+    }
+
+    public String text() {
+      return text;
+    }
+
+    public boolean isFinal() {
+      return this == SUCCEEDED || this == FAILED;
+    }
+  }
+
+  /// How far a request has come. `member` and `memberId` are empty until it runs, and never change
+  /// then.
+  public record Progress(
+      Phase phase, String reason, String message, String member, String memberId) {
+
+    /// Of a request that the operator has not answered yet.
+    public static final Progress NONE = new Progress(Phase.QUEUED, "", "", "", "");
+
+    /// The same member, in another phase.
+    public Progress to(Phase next, String nextReason, String nextMessage) {
+      return new Progress(next, nextReason, nextMessage, member, memberId);
+    }
+  }
+
+  /// The request after this progress was saved.
+  public OperationRequest at(Progress next, Instant now) {
+    boolean starts = startedAt == null && next.phase() != Phase.QUEUED;
+    return new OperationRequest(name, uid, type, member, next, starts ? now : startedAt);
+  }
+
+  boolean runs() {
+    return progress.phase() == Phase.RUNNING;
+  }
+}

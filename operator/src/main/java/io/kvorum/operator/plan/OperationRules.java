@@ -1,0 +1,201 @@
+package io.kvorum.operator.plan;
+
+import io.kvorum.operator.plan.OperationRequest.Phase;
+import io.kvorum.operator.plan.OperationRequest.Progress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// Admits, refuses and ends StoreOperations, one at a time.
+///
+/// A request that runs names a member by its ID, and so adds one wish to the spec: this member
+/// leads, or this member is gone. The planner works towards it by the rules that hold for every
+/// change, and the request ends when the wish is seen to be true. No list of steps is kept. So the
+/// operator may die at any point, and the request may be deleted at any point.
+final class OperationRules {
+
+  /// So long a request waits for a cluster that is not fit for it: an election or a restart is over
+  /// by then.
+  private static final Duration WAIT_LIMIT = Duration.ofSeconds(30);
+
+  /// By then a move of the leader has failed, with the wait before it.
+  private static final Duration MOVE_LIMIT = Duration.ofMinutes(1);
+
+  private OperationRules() {}
+
+  /// What has to be written into the status of requests.
+  static Stream<Step> answer(Situation s) {
+    return s.observed().requests().stream()
+        .flatMap(request -> {
+          Progress next = progress(s, request);
+          return next.equals(request.progress())
+              ? Stream.empty()
+              : Stream.of(new Step.SaveRequest(request, next));
+        });
+  }
+
+  private static Progress progress(Situation s, OperationRequest request) {
+    if (s.desired().replicas() == 0) {
+      return failed(request, "Hibernated", "the cluster is hibernated: spec.replicas is 0");
+    }
+    if (s.desired().paused()) {
+      return request.runs()
+          ? request.progress().to(Phase.RUNNING, "Paused", "the operation resumes when spec.paused is false")
+          : failed(request, "Paused", "the cluster is paused; set its spec.paused to false first");
+    }
+    OperationRequest first = s.request().orElseThrow();
+    if (request.runs()) {
+      return switch (request.type()) {
+        case MOVE_LEADER -> followMove(s, request);
+        case REPLACE_MEMBER -> followReplacement(s, request);
+      };
+    }
+    return request.equals(first)
+        ? admit(s, request)
+        : request
+            .progress()
+            .to(
+                request.progress().phase(),
+                "Queued",
+                "waiting for StoreOperation %s to finish".formatted(first.name()));
+  }
+
+  private static Progress admit(Situation s, OperationRequest request) {
+    if (!s.clusterRecord().bootstrapped()) {
+      return waitOrFail(s, request, "NotFormed", "the cluster is not bootstrapped yet");
+    }
+    if (!s.listKnown() || !s.hasQuorum()) {
+      return waitOrFail(s, request, "NoQuorum", "the cluster has no quorum");
+    }
+    if (request.member().isEmpty()) {
+      return s.leader()
+          .flatMap(s::successorOf)
+          .map(listed -> running(request, listed.name(), listed.entry().id()))
+          .orElseGet(() -> failed(request, "NoOtherVoter", "there is no other healthy voter to transfer leadership to"));
+    }
+    return s.listedMembers().stream()
+        .filter(listed -> listed.member() != null && listed.name().equals(request.member()))
+        .findFirst()
+        .map(listed -> admit(s, request, listed))
+        .orElseGet(() ->
+            failed(
+                request,
+                "NoSuchMember",
+                "the cluster has no member %s; its voters are %s"
+                    .formatted(request.member(), names(s.ownVoters()))));
+  }
+
+  private static Progress admit(Situation s, OperationRequest request, ListedMember listed) {
+    if (listed.entry().learner()) {
+      return failed(
+          request,
+          "Learner",
+          listed.name() + " is still a learner; only a voter can lead or be replaced");
+    }
+    List<ListedMember> unhealthy = s.voters().stream().filter(voter -> !voter.healthy()).toList();
+    String obstacle =
+        switch (request.type()) {
+          case MOVE_LEADER -> listed.healthy() ? "" : listed.name() + " is unhealthy and cannot become the leader";
+          case REPLACE_MEMBER ->
+              !listed.healthy() || unhealthy.isEmpty() ? "" : healthyAndNot(listed.name(), unhealthy.getFirst());
+        };
+    return obstacle.isEmpty()
+        ? running(request, listed.name(), listed.entry().id())
+        : waitOrFail(s, request, "MemberUnhealthy", obstacle);
+  }
+
+  private static Progress running(OperationRequest request, String member, String id) {
+    String message =
+        switch (request.type()) {
+          case MOVE_LEADER -> "transferring leadership to " + member;
+          case REPLACE_MEMBER -> "a new member is replacing " + member;
+        };
+    return new Progress(Phase.RUNNING, "Running", message, member, id);
+  }
+
+  private static Progress followMove(Situation s, OperationRequest request) {
+    Progress now = request.progress();
+    if (s.leader().filter(listed -> listed.entry().id().equals(now.memberId())).isPresent()) {
+      return now.to(Phase.SUCCEEDED, "Succeeded", now.member() + " is the leader");
+    }
+    return isOlderThan(s, request, MOVE_LIMIT)
+        ? failed(
+            request,
+            "TimedOut",
+            "%s did not become the leader within %d seconds"
+                .formatted(now.member(), MOVE_LIMIT.toSeconds()))
+        : running(request, now.member(), now.memberId());
+  }
+
+  /// It ends when the old member is cleared away, for the fate of its volume depends on the
+  /// request. The replacement of a healthy member gives way to the repair of another.
+  private static Progress followReplacement(Situation s, OperationRequest request) {
+    Progress now = request.progress();
+    Optional<ListedMember> down = s.voters().stream().filter(voter -> isDownForLong(s, voter)).findFirst();
+    if (down.isPresent() && s.requested(request.type()).filter(ListedMember::healthy).isPresent()) {
+      return failed(request, "MemberUnhealthy", healthyAndNot(now.member(), down.get()));
+    }
+    boolean done =
+        s.listKnown()
+            && s.listedMembers().stream().noneMatch(listed -> listed.entry().id().equals(now.memberId()))
+            && s.observed().members().stream()
+                .noneMatch(member -> now.memberId().equals(member.record().memberId()))
+            && s.ownVoters().size() >= s.size();
+    return done
+        ? now.to(
+            Phase.SUCCEEDED,
+            "Succeeded",
+            "%s was removed; the voters are %s".formatted(now.member(), names(s.ownVoters())))
+        : running(request, now.member(), now.memberId());
+  }
+
+  private static boolean isDownForLong(Situation s, ListedMember voter) {
+    StoreMemberRecord.Outage outage = voter.member() == null ? null : voter.member().record().outage();
+    return !voter.healthy()
+        && outage != null
+        && s.observed().now().isAfter(outage.since().plus(WAIT_LIMIT));
+  }
+
+  private static String healthyAndNot(String healthy, ListedMember other) {
+    return ("cannot replace the healthy member %s while %s is unhealthy; fix or replace" + " that member first")
+        .formatted(healthy, other.name());
+  }
+
+  /// The step that moves the lead as the running request asks.
+  static Optional<Step> moveLeader(Situation s) {
+    return s.requested(OperationRequest.Type.MOVE_LEADER)
+        .filter(to -> to.healthy() && !s.leads(to))
+        .flatMap(to ->
+            s.leader()
+                .map(from ->
+                    new Step.MoveLeader(
+                        from.entry().id(), to.entry().id(), requester(s) + " requested it")));
+  }
+
+  /// The request whose turn it is, as messages name it.
+  static String requester(Situation s) {
+    return "StoreOperation " + s.request().orElseThrow().name();
+  }
+
+  private static Progress waitOrFail(Situation s, OperationRequest request, String reason, String message) {
+    return isOlderThan(s, request, WAIT_LIMIT)
+        ? failed(request, reason, message)
+        : request.progress().to(Phase.WAITING, reason, message);
+  }
+
+  /// The clock may have been set back.
+  private static boolean isOlderThan(Situation s, OperationRequest request, Duration age) {
+    return request.startedAt() != null
+        && Duration.between(request.startedAt(), s.observed().now()).abs().compareTo(age) > 0;
+  }
+
+  private static Progress failed(OperationRequest request, String reason, String message) {
+    return request.progress().to(Phase.FAILED, reason, message);
+  }
+
+  private static String names(List<ListedMember> listedMembers) {
+    return listedMembers.stream().map(ListedMember::name).sorted().collect(Collectors.joining(", "));
+  }
+}

@@ -1,0 +1,208 @@
+package io.kvorum.operator.plan;
+
+import io.kvorum.operator.plan.StoreMemberRecord.Phase;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// What is written down about members, and what is done with what has no place any more.
+final class RecordRules {
+
+  private RecordRules() {}
+
+  /// What was learned and is not written down yet.
+  static Stream<Step> remember(Situation s) {
+    if (!s.clusterRecord().bootstrapped() && formed(s)) {
+      String id = s.listKnown() ? s.observed().clusterId() : null;
+      return Stream.of(new Step.SaveClusterRecord(s.formed(id), "the cluster is bootstrapped"));
+    }
+    if (s.clusterRecord().clusterId() == null && s.listKnown()) {
+      return Stream.of(
+          new Step.SaveClusterRecord(s.formed(s.observed().clusterId()), "recording the cluster ID"));
+    }
+    // The end of an outage is first: the next one must not count from its beginning.
+    return s.observed().members().stream()
+        .sorted(Comparator.comparing(m -> m.record().outage() == null || !m.seesLeader()))
+        .flatMap(member -> remember(s, member));
+  }
+
+  private static Stream<Step> remember(Situation s, ObservedMember member) {
+    StoreMemberRecord learned = learned(s, member);
+    return learned.equals(member.record())
+        ? Stream.empty()
+        : Stream.of(
+            new Step.SaveRecord(
+                member.name(), member.record(), learned, whatIsNew(member.record(), learned)));
+  }
+
+  /// A member that ever had an ID proves that the cluster was formed, should the status be lost,
+  /// and so does the ConfigMap.
+  private static boolean formed(Situation s) {
+    return s.listKnown()
+        || s.wasFormedBefore()
+        || s.observed().members().stream().anyMatch(m -> m.record().memberId() != null);
+  }
+
+  private static StoreMemberRecord learned(Situation s, ObservedMember member) {
+    StoreMemberRecord old = member.record();
+    ListedMember listed = s.listingOf(member);
+    String id = old.memberId() == null && listed != null ? listed.entry().id() : old.memberId();
+    String volume = old.volumeUid() == null ? volumeUid(member) : old.volumeUid();
+    if (!s.listKnown()) {
+      return new StoreMemberRecord(old.phase(), old.peerUrl(), id, volume, old.outage(), old.reason());
+    }
+    if (listed == null) {
+      Phase phase = id == null ? Phase.JOINING : Phase.GONE;
+      String reason = id == null ? "" : "it is no longer in the member list";
+      return new StoreMemberRecord(phase, old.peerUrl(), id, volume, null, reason);
+    }
+    String url = listed.entry().peerUrl();
+    if (listed.entry().learner()) {
+      return new StoreMemberRecord(Phase.LEARNER, url, id, volume, null, "");
+    }
+    return voter(s, listed, member, new StoreMemberRecord(Phase.VOTER, url, id, volume, null, ""));
+  }
+
+  private static StoreMemberRecord voter(Situation s, ListedMember listed, ObservedMember member, StoreMemberRecord whenHealthy) {
+    StoreMemberRecord.Outage before = member.record().outage();
+    if (listed.healthy() || s.hibernates() || (before == null && !isDown(member))) {
+      return whenHealthy;
+    }
+    MemberDiagnosis diagnosis = s.diagnose(listed);
+    boolean counts =
+        before == null
+            || (s.desired().failurePolicy().replaceAutomatically()
+                && !(diagnosis instanceof MemberDiagnosis.NeverReplaced)
+                && !(diagnosis instanceof MemberDiagnosis.NeedsUser));
+    return new StoreMemberRecord(
+        Phase.SUSPECT,
+        whenHealthy.peerUrl(),
+        whenHealthy.memberId(),
+        whenHealthy.volumeUid(),
+        counts ? StoreMemberRecord.Outage.goesOn(before, s.observed().now()) : before,
+        diagnosis.why());
+  }
+
+  /// Silent to the operator and not ready to Kubernetes: two witnesses.
+  private static boolean isDown(ObservedMember member) {
+    return !member.answers() && !member.isReady();
+  }
+
+  private static @Nullable String volumeUid(ObservedMember member) {
+    return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
+            && !volume.terminating()
+        ? volume.uid()
+        : null;
+  }
+
+  private static String whatIsNew(StoreMemberRecord old, StoreMemberRecord learned) {
+    if (old.phase() != learned.phase()) {
+      return learned.reason().isEmpty()
+          ? "it is now " + learned.phase().text()
+          : "it is now " + learned.phase().text() + ": " + learned.reason();
+    }
+    if (old.memberId() == null && learned.memberId() != null) {
+      return "recording its member ID";
+    }
+    if (old.volumeUid() == null && learned.volumeUid() != null) {
+      return "recording its volume";
+    }
+    if (!old.peerUrl().equals(learned.peerUrl())) {
+      return "its peer URL has changed";
+    }
+    return learned.reason().equals(old.reason()) ? "it is still down" : learned.reason();
+  }
+
+  /// Members that left the list, records of members that were never announced, Pods without record.
+  static Stream<Step> cleanUp(Situation s) {
+    Stream<Step> members = s.observed().members().stream().flatMap(member -> cleanUp(s, member));
+    return s.listKnown() ? Stream.concat(members, strays(s)) : members;
+  }
+
+  /// A first member that is not in the list was made for a volume that was there before it: the
+  /// data under it is not the cluster's to delete.
+  private static Stream<Step> cleanUp(Situation s, ObservedMember member) {
+    boolean left = member.record().phase() == Phase.GONE;
+    String why =
+        left
+            ? "it left the cluster"
+            : cannotJoin(member)
+                ? "its PersistentVolumeClaim name is taken by an unrelated claim"
+                : abandoned(s, member) ? "it never joined and is no longer needed" : "";
+    if (why.isEmpty()) {
+      return Stream.empty();
+    }
+    return Stream.of(
+        endsOperation(s, member)
+            ? new Step.SaveClusterRecord(s.clusterRecord().finished(), member.name() + ": " + why)
+            : cleanUp(member, left ? keepsVolume(s, member) : member.seed(), why));
+  }
+
+  private static boolean cannotJoin(ObservedMember member) {
+    return DataSafety.isForeign(member) && member.record().memberId() == null;
+  }
+
+  /// An operation about a member ends with it, else its name could be given a second time.
+  private static boolean endsOperation(Situation s, ObservedMember member) {
+    return s.operation().filter(o -> o.target().equals(member.name())).isPresent();
+  }
+
+  private static boolean keepsVolume(Situation s, ObservedMember member) {
+    return (s.wasReplaced(member.name()) || s.isAskedToLeave(member.name()))
+        ? s.desired().retention().keepOnReplace()
+        : s.desired().retention().keepOnScaleDown();
+  }
+
+  private static boolean abandoned(Situation s, ObservedMember member) {
+    boolean seedOfUnformed = member.seed() && !s.clusterRecord().bootstrapped();
+    return member.record().phase() == Phase.JOINING
+        && member.record().memberId() == null
+        && s.listKnown()
+        && s.listingOf(member) == null
+        && !seedOfUnformed
+        && s.operation().filter(o -> o.target().equals(member.name())).isEmpty();
+  }
+
+  /// The volume goes first: bound to no Pod any more it could be taken by nobody.
+  static Step cleanUp(ObservedMember member, boolean keepVolume, String reason) {
+    if (!keepVolume
+        && member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
+        && !volume.terminating()) {
+      return new Step.DeleteVolume(member.name(), volume.uid(), reason);
+    }
+    if (member.pod() instanceof PodState.Present pod && !pod.terminating()) {
+      return DataSafety.withoutPod(member, pod, reason);
+    }
+    return new Step.DeleteRecord(member.name(), reason);
+  }
+
+  private static Stream<Step> strays(Situation s) {
+    return s.observed().leftovers().pods().stream()
+        .filter(stray -> !stray.terminating())
+        .filter(stray -> s.listedMembers().stream().noneMatch(listed -> hasName(s, listed, stray.name())))
+        .map(
+            stray -> new Step.DeletePod(stray.name(), stray.uid(), true, "the Pod belongs to no member"));
+  }
+
+  private static boolean hasName(Situation s, ListedMember listed, String name) {
+    return s.naming().isPeerUrlOf(name, listed.entry().peerUrl());
+  }
+
+  /// A member of the list that bears a peer URL of this operator's, and whose record is gone.
+  static Optional<Step> adopt(Situation s) {
+    for (ListedMember listed : s.listedMembers()) {
+      int serial = s.naming().serialOfPeerUrl(listed.entry().peerUrl()).orElse(0);
+      if (listed.member() == null && serial > 0) {
+        return Optional.of(
+            new Step.CreateRecord(
+                s.naming().member(serial),
+                serial,
+                false,
+                listed.entry().peerUrl(),
+                "it is in the member list but has no StoreMember"));
+      }
+    }
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,186 @@
+package io.kvorum.operator.plan;
+
+import io.kvorum.operator.plan.Step.InitialMember;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// What is mended without a change of the membership: it needs no quorum, and often restores it.
+final class RepairRules {
+
+  private RepairRules() {}
+
+  /// With `replicas: 0` every Pod goes and every volume stays.
+  static Stream<Step> hibernate(Situation s) {
+    if (!s.hibernates()) {
+      return Stream.empty();
+    }
+    if (s.operation().isPresent()) {
+      return Stream.of(
+          new Step.SaveClusterRecord(s.clusterRecord().finished(), "spec.replicas is 0, so the operation is cancelled"));
+    }
+    Stream<Step> pods = s.observed().members().stream().flatMap(RepairRules::stopPod);
+    return Stream.concat(pods, Stream.of(new Step.Done("spec.replicas is 0")));
+  }
+
+  private static Stream<Step> stopPod(ObservedMember member) {
+    return member.pod() instanceof PodState.Present pod && !pod.terminating()
+        ? Stream.of(DataSafety.withoutPod(member, pod, "spec.replicas is 0; its volume is kept"))
+        : Stream.empty();
+  }
+
+  /// What is mended by a Pod or a volume, member by member.
+  static Stream<Step> inPlace(Situation s) {
+    return s.observed().members().stream()
+        .filter(member -> belongs(s, member))
+        .flatMap(member -> Stream.concat(repairVolume(s, member), repairPod(s, member).stream()));
+  }
+
+  /// The first member of a formed cluster belongs to it before its ID is written down. So do all
+  /// whose records were restored without their status.
+  private static boolean belongs(Situation s, ObservedMember member) {
+    boolean announced =
+        member.record().memberId() != null
+            || (s.clusterRecord().bootstrapped() && (member.seed() || s.clusterRecord().clusterId() == null));
+    return announced && member.record().phase() != StoreMemberRecord.Phase.GONE;
+  }
+
+  /// Growth comes before any question of health: a full volume is what makes members ill. A voter
+  /// had a volume: an empty one in its place would make it forget its votes.
+  private static Stream<Step> repairVolume(Situation s, ObservedMember member) {
+    return switch (member.volume()) {
+      case ReadResult.Unknown<VolumeState> _ -> Stream.empty();
+      case ReadResult.Known<VolumeState>(VolumeState.Absent()) ->
+          member.record().volumeUid() == null && !member.record().phase().votes()
+              ? Stream.of(s.createVolume(member))
+              : Stream.empty();
+      case ReadResult.Known<VolumeState>(VolumeState.Foreign()) -> Stream.empty();
+      case ReadResult.Known<VolumeState>(VolumeState.Present volume) ->
+          volume.bytes() < s.desired().volumeBytes()
+                  && volume.capacity() > 0
+                  && !volume.terminating()
+              ? Stream.of(
+                  new Step.GrowVolume(
+                      member.name(), s.desired().volumeBytes(), "spec.storage.size was increased"))
+              : Stream.empty();
+    };
+  }
+
+  private static Optional<Step> repairPod(Situation s, ObservedMember member) {
+    return switch (member.pod()) {
+      case PodState.Absent() ->
+          DataSafety.dataIsThere(member)
+                  && (member.record().phase().votes() || member.seed() || !s.awaitsSecondLearner())
+              ? Optional.of(createPod(s, member, Step.StartsAs.EXISTING, "it has no Pod"))
+              : Optional.empty();
+      case PodState.Present pod -> repairPod(s, member, pod);
+    };
+  }
+
+  private static Optional<Step> repairPod(Situation s, ObservedMember member, PodState.Present pod) {
+    if (pod.terminating()) {
+      return Optional.empty();
+    }
+    if (pod.phase() == PodState.Phase.FINISHED) {
+      return delete(member, pod, "the Pod has terminated and will be recreated");
+    }
+    boolean down = !member.answers() && !pod.ready();
+    if (down && s.renewable(member, pod)) {
+      return delete(member, pod, "it is down; retrying with the current Pod spec");
+    }
+    if (isCutOffByItsPod(s, member) && s.renewable(member, pod)) {
+      return delete(member, pod, "it has no leader; retrying with the current Pod spec");
+    }
+    ListedMember listed = s.listingOf(member);
+    if (down && listed != null && cannotJoin(s, listed, pod)) {
+      return delete(member, pod, "its initial-cluster list is out of date");
+    }
+    boolean votes = pod.role() == PodState.Role.VOTER;
+    if (listed != null && listed.entry().learner() == votes) {
+      return Optional.of(
+          new Step.LabelPod(
+              member.name(),
+              pod.uid(),
+              votes ? PodState.Role.LEARNER : PodState.Role.VOTER,
+              votes
+                  ? "it is a learner and must not receive client traffic"
+                  : "it is a voter and can receive client traffic"));
+    }
+    return Optional.empty();
+  }
+
+  /// Whether it sees no leader although no other member is down or restarts.
+  private static boolean isCutOffByItsPod(Situation s, ObservedMember member) {
+    boolean anotherRestarts =
+        s.operation()
+            .filter(o -> o.kind() == ClusterRecord.Kind.UPDATE_MEMBER)
+            .filter(o -> !o.target().equals(member.name()))
+            .isPresent();
+    return member.isCutOff()
+        && !anotherRestarts
+        && (s.listKnown() || s.observed().members().stream().allMatch(RepairRules::stays));
+  }
+
+  private static boolean stays(ObservedMember member) {
+    return member.answers() && DataSafety.isHeld(member.pod());
+  }
+
+  /// Who joins must name exactly the members that are there; who once joined is not asked again.
+  /// But one that was wiped learns that only from the others, and those it knows may all have left.
+  private static boolean cannotJoin(Situation s, ListedMember listed, PodState.Present pod) {
+    Set<String> peerUrls =
+        s.listedMembers().stream().map(other -> other.entry().peerUrl()).collect(Collectors.toSet());
+    boolean givesUp =
+        pod.exitCode().orElse(0) == 1
+            && s.observed().refused().pod().isEmpty()
+            && pod.node().mayBeReady();
+    return (listed.entry().name().isEmpty() || givesUp) && !pod.initialPeerUrls().equals(peerUrls);
+  }
+
+  private static Optional<Step> delete(ObservedMember member, PodState.Present pod, String reason) {
+    return Optional.of(DataSafety.withoutPod(member, pod, reason));
+  }
+
+  /// The list it starts with is rendered anew for every Pod: an old one names members that left.
+  static Step createPod(Situation s, ObservedMember member, Step.StartsAs startsAs, String reason) {
+    ListedMember listed = s.listingOf(member);
+    boolean votes =
+        listed == null ? member.seed() || member.record().phase().votes() : !listed.entry().learner();
+    return new Step.CreatePod(
+        member.name(),
+        startsAs,
+        initialCluster(s, member),
+        s.schemeOf(member),
+        votes ? PodState.Role.VOTER : PodState.Role.LEARNER,
+        votes ? "" : predecessor(s, member),
+        reason);
+  }
+
+  private static String predecessor(Situation s, ObservedMember joining) {
+    ClusterRecord.Replacement latest = s.clusterRecord().lastReplacement();
+    return latest != null && s.operationIs(ClusterRecord.Kind.REPLACE_MEMBER, joining.name())
+        ? latest.member()
+        : s.leaving().map(ListedMember::name).orElse("");
+  }
+
+  private static List<InitialMember> initialCluster(Situation s, ObservedMember starting) {
+    var initial = new ArrayList<InitialMember>();
+    if (s.listKnown()) {
+      for (ListedMember listed : s.listedMembers()) {
+        initial.add(new InitialMember(listed.name(), listed.entry().peerUrl()));
+      }
+    } else {
+      for (ObservedMember member : s.observed().members()) {
+        boolean belongs =
+            member.name().equals(starting.name()) || member.record().memberId() != null;
+        if (belongs && member.record().phase() != StoreMemberRecord.Phase.GONE) {
+          initial.add(new InitialMember(member.name(), member.record().peerUrl()));
+        }
+      }
+    }
+    return List.copyOf(initial);
+  }
+}

@@ -1,0 +1,147 @@
+package io.kvorum.operator.plan;
+
+import io.kvorum.operator.plan.ClusterRecord.Kind;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/// Brings running members to the wanted template and the wanted scheme of their peer URL: one at a
+/// time, the leader last, each well again before the next.
+///
+/// All have the files for TLS before the URL of any says https, for then the others dial it so.
+/// With the files a member listens for both schemes, so the change of its URL cuts nobody off.
+final class UpdateRules {
+
+  private UpdateRules() {}
+
+  /// A member that Kubernetes has no room for holds up no update of those that run. It is removed
+  /// first, or it would take the room of a voter that restarts. With fewer than three voters a
+  /// restart would stop the store, so the update waits all the same.
+  static Optional<Step> renewBeforeGrowth(Situation s) {
+    List<ListedMember> learners = s.learners().stream().filter(listed -> listed.member() != null).toList();
+    boolean noRoom =
+        learners.stream().anyMatch(UpdateRules::isUnschedulable)
+            || s.observed().refused().steps().keySet().stream()
+                .anyMatch(
+                    step -> step instanceof Step.CreateVolume || step instanceof Step.CreatePod);
+    boolean underWay = s.operation().filter(o -> o.kind() == Kind.UPDATE_MEMBER).isPresent();
+    boolean safe =
+        s.voters().size() > 2
+            && s.healthyVoters() == s.voters().size()
+            && s.leaving().isEmpty()
+            && learners.stream().noneMatch(ListedMember::healthy);
+    if (!safe || !(noRoom || underWay)) {
+      return Optional.empty();
+    }
+    return renew(s)
+        .filter(step -> !(step instanceof Step.Wait) && s.objection(step).isEmpty())
+        .map(step ->
+            learners.isEmpty() || step instanceof Step.SaveClusterRecord
+                ? step
+                : new Step.RemoveMember(
+                    learners.getFirst().name(),
+                    learners.getFirst().entry().id(),
+                    "there is no capacity for it, so the voters are updated first"));
+  }
+
+  private static boolean isUnschedulable(ListedMember listed) {
+    return listed.member() != null
+        && listed.member().pod() instanceof PodState.Present pod
+        && pod.trouble() == PodState.Trouble.UNSCHEDULABLE;
+  }
+
+  static Optional<Step> renew(Situation s) {
+    List<ListedMember> behind = behind(s);
+    boolean renewsOne = s.operation().filter(o -> o.kind() == Kind.UPDATE_MEMBER).isPresent();
+    if (behind.isEmpty() || waitsForOther(s, renewsOne)) {
+      return renewsOne ? settled(s) : Optional.empty();
+    }
+    ListedMember next = chosen(s, behind);
+    boolean mayBegin = MaintenanceWindow.isOpen(s.desired().maintenanceWindows(), s.observed().now());
+    return mayBegin || s.operationIs(Kind.UPDATE_MEMBER, next.name())
+        ? Optional.of(renew(s, next))
+        : Optional.empty();
+  }
+
+  static List<ListedMember> behind(Situation s) {
+    boolean haveFiles =
+        s.ownVoters().stream()
+            .noneMatch(listed ->
+                listed.member() != null
+                    && listed.member().pod() instanceof PodState.Present pod
+                    && s.isOutdated(listed.member(), pod));
+    return s.ownVoters().stream()
+        .filter(listed -> haveFiles ? otherScheme(s, listed) : outdated(s, listed))
+        .toList();
+  }
+
+  /// The member whose renewal is under way is well again before another one's begins.
+  private static boolean waitsForOther(Situation s, boolean renewsOne) {
+    return renewsOne && s.voters().stream().anyMatch(listed -> !listed.healthy() && !outdated(s, listed));
+  }
+
+  private static Optional<Step> settled(Situation s) {
+    return s.voters().stream()
+        .filter(listed -> !listed.healthy())
+        .findFirst()
+        .map(listed -> new Step.Wait(listed.name() + " is starting with the new Pod spec"));
+  }
+
+  private static boolean outdated(Situation s, ListedMember listed) {
+    return listed.member() != null
+        && listed.member().pod() instanceof PodState.Present pod
+        && s.renewable(listed.member(), pod);
+  }
+
+  /// No edit takes a URL back from https: a member without the files could not dial the others.
+  private static boolean otherScheme(Situation s, ListedMember listed) {
+    return Scheme.of(listed.entry().peerUrl()) == Scheme.HTTP
+        && s.desired().peerScheme() == Scheme.HTTPS;
+  }
+
+  /// A renewal that is half done is completed first; the leader is last.
+  private static ListedMember chosen(Situation s, List<ListedMember> behind) {
+    return behind.stream()
+        .min(
+            Comparator.comparing(ListedMember::healthy)
+                .thenComparing(ListedMember::ready)
+                .thenComparing(listed -> !s.operationIs(Kind.UPDATE_MEMBER, listed.name()))
+                .thenComparing(s::leads)
+                .thenComparing(Comparator.comparingInt(Situation::serial).reversed()))
+        .orElseThrow();
+  }
+
+  private static Step renew(Situation s, ListedMember listed) {
+    String reason = outdated(s, listed) ? "its Pod spec has changed" : "its peer URL changes to https";
+    if (s.voters().size() > 2 && !canRestart(s, listed)) {
+      return new Step.Wait("restarting " + listed.name() + " would leave too few healthy voters for a quorum");
+    }
+    Optional<ListedMember> unready = s.ownVoters().stream().filter(other -> !other.ready()).findFirst();
+    if (listed.ready() && unready.isPresent()) {
+      return new Step.Wait("the Pod of " + unready.get().name() + " is not ready");
+    }
+    boolean canHandOver = s.leads(listed) && s.voters().size() > 1;
+    Step step = canHandOver ? MembershipRules.moveLeader(s, listed, reason) : change(s, listed, reason);
+    return s.within(Kind.UPDATE_MEMBER, listed.name(), reason, step);
+  }
+
+  private static boolean canRestart(Situation s, ListedMember listed) {
+    int healthyWithout = s.healthyVoters() - (listed.healthy() ? 1 : 0);
+    return healthyWithout >= Situation.quorum(s.voters().size());
+  }
+
+  private static Step change(Situation s, ListedMember listed, String reason) {
+    if (listed.member() != null
+        && outdated(s, listed)
+        && listed.member().pod() instanceof PodState.Present pod) {
+      return pod.terminating()
+          ? new Step.Wait(listed.name() + " is terminating and will restart with the new Pod spec")
+          : DataSafety.withoutPod(listed.member(), pod, reason);
+    }
+    return new Step.UpdatePeerUrl(
+        listed.name(),
+        listed.entry().id(),
+        s.naming().peerUrl(listed.name(), s.desired().peerScheme()),
+        reason);
+  }
+}

@@ -1,0 +1,40 @@
+package io.kvorum.operator.pods;
+
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import java.net.HttpURLConnection;
+import java.util.Optional;
+import java.util.Set;
+
+/// What Kubernetes says when it judges an object and does not take it: a quota, a policy, a field
+/// it does not know, a missing right, an admission webhook that is down. It would say the same
+/// again.
+public final class ApiRejection {
+
+  private static final int TOO_MANY_REQUESTS = 429;
+
+  /// What says nothing of the object: it cannot answer now, or the object is not what it was.
+  private static final Set<Integer> NO_JUDGEMENT =
+      Set.of(
+          HttpURLConnection.HTTP_UNAUTHORIZED,
+          HttpURLConnection.HTTP_NOT_FOUND,
+          HttpURLConnection.HTTP_CONFLICT,
+          HttpURLConnection.HTTP_GONE,
+          TOO_MANY_REQUESTS,
+          HttpURLConnection.HTTP_UNAVAILABLE,
+          HttpURLConnection.HTTP_GATEWAY_TIMEOUT);
+
+  private ApiRejection() {}
+
+  /// Its words; empty when it did not judge.
+  public static Optional<String> words(KubernetesClientException e) {
+    return e.getCode() < HttpURLConnection.HTTP_BAD_REQUEST || NO_JUDGEMENT.contains(e.getCode())
+        ? Optional.empty()
+        : Optional.of(message(e));
+  }
+
+  /// What the answer says, without the address that was asked.
+  public static String message(KubernetesClientException e) {
+    String message = e.getStatus() == null ? null : e.getStatus().getMessage();
+    return message == null ? "HTTP " + e.getCode() : message;
+  }
+}

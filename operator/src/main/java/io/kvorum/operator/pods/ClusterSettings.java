@@ -1,0 +1,435 @@
+package io.kvorum.operator.pods;
+
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.AutoCompactionSpec;
+import io.kvorum.crds.ConfigSpec;
+import io.kvorum.crds.FailurePolicySpec;
+import io.kvorum.crds.ImageSpec;
+import io.kvorum.crds.MaintenanceWindowSpec;
+import io.kvorum.crds.PodTemplateSpec;
+import io.kvorum.crds.RetentionSpec;
+import io.kvorum.crds.ServiceSpec;
+import io.kvorum.crds.StorageSpec;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreClusterSpec;
+import io.kvorum.crds.StoreClusterStatus;
+import io.kvorum.crds.TlsPlaneSpec;
+import io.kvorum.crds.TlsSpec;
+import io.kvorum.operator.plan.DesiredState;
+import io.kvorum.operator.plan.Naming;
+import io.kvorum.operator.plan.Scheme;
+import io.kvorum.operator.plan.MaintenanceWindow;
+import java.time.DayOfWeek;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.format.TextStyle;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A cluster's spec with every default filled in: the only place that knows the defaults.
+public final class ClusterSettings {
+
+  static final String DEFAULT_SIZE = "8Gi";
+  private static final int DEFAULT_REPLICAS = 3;
+  private static final int DEFAULT_CRASH_LOOP_RESTARTS = 5;
+  private static final Duration DEFAULT_REPLACE_AFTER = Duration.ofMinutes(2);
+  private static final Duration DEFAULT_BETWEEN_REPLACEMENTS = Duration.ofMinutes(10);
+  private static final TlsPlaneSpec BY_OPERATOR = new TlsPlaneSpec("Operator", null, null, null);
+  private static final TlsPlaneSpec PLAINTEXT = new TlsPlaneSpec("None", null, null, null);
+
+  private record OfPod(StoreClusterSpec spec, String trust) {}
+
+  private final Naming naming;
+  private final String uid;
+  private final StoreClusterSpec spec;
+  private final boolean tlsDefaults;
+  private final String trust;
+  private final boolean openShift;
+  private final PodPolicy policy;
+
+  /// Made once, when first asked for: it takes two Pods to build and hash.
+  private @Nullable DesiredState desired;
+
+  public ClusterSettings(Naming naming, String uid, StoreClusterSpec spec) {
+    this(naming, uid, spec, true, "", false, PodPolicy.DEFAULT);
+  }
+
+  private ClusterSettings(
+      Naming naming,
+      String uid,
+      StoreClusterSpec spec,
+      boolean tlsDefaults,
+      String trust,
+      boolean openShift,
+      PodPolicy policy) {
+    this.openShift = openShift;
+    this.policy = policy;
+    this.tlsDefaults = tlsDefaults;
+    this.trust = trust;
+    this.naming = naming;
+    this.uid = uid;
+    this.spec = spec;
+  }
+
+  public static ClusterSettings of(StoreCluster cluster) {
+    return of(cluster, List.of());
+  }
+
+  /// The settings of a cluster whose name stands on these volumes.
+  public static ClusterSettings of(StoreCluster cluster, List<PersistentVolumeClaim> volumes) {
+    var metadata = cluster.getMetadata();
+    return new ClusterSettings(
+        new Naming(metadata.getName(), metadata.getNamespace()),
+        Objects.requireNonNullElse(metadata.getUid(), ""),
+        cluster.getSpec(),
+        hasTlsDefaults(cluster, volumes),
+        "",
+        false,
+        PodPolicy.DEFAULT);
+  }
+
+  /// A cluster that has not answered yet may be taking over the data of an earlier one, whose
+  /// members dial each other as they did. The volumes know how.
+  private static boolean hasTlsDefaults(StoreCluster cluster, List<PersistentVolumeClaim> volumes) {
+    StoreClusterStatus status = cluster.getStatus();
+    StorageSpec storage = cluster.getSpec().storage();
+    boolean unheard = status == null || status.clusterID() == null;
+    boolean takesOver = unheard && (storage == null || !"Ignore".equals(storage.existingVolumes()));
+    List<PersistentVolumeClaim> own =
+        volumes.stream()
+            .filter(volume ->
+                takesOver || Labels.clusterOf(volume).equals(cluster.getMetadata().getUid()))
+            .toList();
+    if (own.stream().anyMatch(Labels::hasTlsDefaults)) {
+      return true;
+    }
+    return (status == null || unheard)
+        ? own.isEmpty()
+        : Boolean.TRUE.equals(status.tlsDefaults()) || isEdited(cluster, status);
+  }
+
+  /// A deletion raises the generation, too.
+  private static boolean isEdited(StoreCluster cluster, StoreClusterStatus status) {
+    return !cluster.isMarkedForDeletion()
+        && !Objects.equals(status.observedGeneration(), cluster.getMetadata().getGeneration());
+  }
+
+  /// These while the next ones say the same: what was derived from them is kept.
+  public ClusterSettings orIfChanged(ClusterSettings next) {
+    return naming.equals(next.naming)
+            && uid.equals(next.uid)
+            && spec.equals(next.spec)
+            && tlsDefaults == next.tlsDefaults
+            && trust.equals(next.trust)
+            && openShift == next.openShift
+            && policy.equals(next.policy)
+        ? this
+        : next;
+  }
+
+  /// The same, with what identifies the authorities that members are given now.
+  public ClusterSettings trusting(String authorities) {
+    return new ClusterSettings(
+        naming,
+        uid,
+        spec,
+        tlsDefaults,
+        authorities.isEmpty() ? "" : ContentHash.hash(authorities),
+        openShift,
+        policy);
+  }
+
+  /// The same on OpenShift, or on another Kubernetes.
+  public ClusterSettings onOpenShift(boolean openShift) {
+    return new ClusterSettings(naming, uid, spec, tlsDefaults, trust, openShift, policy);
+  }
+
+  /// Whether Kubernetes itself gives each Pod a user and a group for its volumes.
+  boolean openShift() {
+    return openShift;
+  }
+
+  /// The same, with what the operator's owner has decided for all clusters.
+  public ClusterSettings under(PodPolicy decided) {
+    return new ClusterSettings(naming, uid, spec, tlsDefaults, trust, openShift, decided);
+  }
+
+  PodPolicy policy() {
+    return policy;
+  }
+
+  /// What of these settings shapes a Pod, as a text for the status.
+  public String podText() {
+    var tls =
+        new TlsSpec(
+            Objects.requireNonNullElse(tls(Plane.PEER), PLAINTEXT),
+            Objects.requireNonNullElse(tls(Plane.CLIENT), PLAINTEXT));
+    return Serialization.asJson(new OfPod(specOfPods(tls), trustAtStart()));
+  }
+
+  /// The settings that Pods were made with when `podText` said this. A limit that came later does
+  /// not hold for them: a running cluster would lose a member with each Pod that is lost.
+  public ClusterSettings ofPodText(String text) {
+    OfPod pod = Serialization.unmarshal(text, OfPod.class);
+    return new ClusterSettings(
+        naming, uid, pod.spec(), tlsDefaults, pod.trust(), openShift, policy.withoutLimits());
+  }
+
+  /// The part of the spec that shapes Pods, with this in place of `spec.tls`.
+  StoreClusterSpec specOfPods(@Nullable TlsSpec tls) {
+    return new StoreClusterSpec(
+        null,
+        spec.version(),
+        null,
+        spec.image(),
+        null,
+        spec.resources(),
+        spec.config(),
+        spec.podTemplate(),
+        tls,
+        null,
+        null,
+        null);
+  }
+
+  /// Upstream etcd reads its authorities at its start only, so they are a part of its Pod. Empty
+  /// for other images, and while they are unknown.
+  String trustAtStart() {
+    return upstreamEtcd() ? trust : "";
+  }
+
+  /// False for a cluster from before encryption was the default, until its spec is edited.
+  public boolean tlsDefaults() {
+    return tlsDefaults;
+  }
+
+  public Naming naming() {
+    return naming;
+  }
+
+  public String uid() {
+    return uid;
+  }
+
+  public StoreClusterSpec spec() {
+    return spec;
+  }
+
+  /// What the planner works towards.
+  public DesiredState desired() {
+    if (desired == null) {
+      desired = derive();
+    }
+    return desired;
+  }
+
+  private DesiredState derive() {
+    return new DesiredState(
+        naming,
+        replicas(),
+        maxLearners(),
+        Boolean.TRUE.equals(spec.paused()),
+        scheme(tls(Plane.PEER)),
+        new DesiredState.Templates(
+            PodRevision.hash(this, Scheme.HTTP), PodRevision.hash(this, Scheme.HTTPS)),
+        bytes(size()),
+        new DesiredState.Retention(
+            keeps(retention().onScaleDown()),
+            keeps(retention().onReplace()),
+            keepsVolumesOfDeletedCluster()),
+        existingVolumes(),
+        maintenanceWindows(),
+        failurePolicy());
+  }
+
+  public int replicas() {
+    return Objects.requireNonNullElse(spec.replicas(), DEFAULT_REPLICAS);
+  }
+
+  /// Upstream etcd takes one, and early versions of it have no flag for more.
+  int maxLearners() {
+    return upstreamEtcd() ? 1 : 2;
+  }
+
+  public String version() {
+    return Objects.requireNonNullElse(spec.version(), "");
+  }
+
+  String image() {
+    ImageSpec image = imageSpec();
+    String repository = Objects.requireNonNullElse(image.repository(), policy.storeRepository());
+    return image.digest() == null
+        ? repository + ":" + Objects.requireNonNullElse(image.tag(), version())
+        : repository + "@" + image.digest();
+  }
+
+  /// Whether the image is upstream etcd's, by the last part of its name: early versions of it have
+  /// no `/livez` and `/readyz`.
+  public boolean upstreamEtcd() {
+    String repository =
+        Objects.requireNonNullElse(imageSpec().repository(), policy.storeRepository());
+    return repository.substring(repository.lastIndexOf('/') + 1).equals("etcd");
+  }
+
+  ImageSpec imageSpec() {
+    return Objects.requireNonNullElse(
+        spec.image(), new ImageSpec(null, null, null, null, null, null));
+  }
+
+  public PodTemplateSpec podTemplate() {
+    return Objects.requireNonNullElse(
+        spec.podTemplate(),
+        new PodTemplateSpec(null, null, null, null, null, null, null, null, null));
+  }
+
+  /// The keys of `spec.podTemplate.metadata` that are the operator's own; they are left out.
+  public String reservedKeys() {
+    PodTemplateSpec.Metadata extra = podTemplate().metadata();
+    if (extra == null) {
+      return "";
+    }
+    return Stream.of(extra.labels(), extra.annotations())
+        .filter(Objects::nonNull)
+        .flatMap(map -> map.keySet().stream())
+        .filter(key -> key.startsWith(Labels.RESERVED_PREFIX))
+        .sorted()
+        .collect(Collectors.joining(", "));
+  }
+
+  StorageSpec storage() {
+    return Objects.requireNonNullElse(spec.storage(), new StorageSpec(null, null, null, null));
+  }
+
+  String size() {
+    return Objects.requireNonNullElse(storage().size(), DEFAULT_SIZE);
+  }
+
+  private RetentionSpec retention() {
+    return Objects.requireNonNullElse(storage().retention(), new RetentionSpec(null, null, null));
+  }
+
+  public boolean keepsVolumesOfDeletedCluster() {
+    return !"Delete".equals(retention().onClusterDelete());
+  }
+
+  private DesiredState.ExistingVolumes existingVolumes() {
+    return switch (storage().existingVolumes()) {
+      case "Adopt" -> DesiredState.ExistingVolumes.ADOPT;
+      case "Ignore" -> DesiredState.ExistingVolumes.IGNORE;
+      case null, default -> DesiredState.ExistingVolumes.UNDECIDED;
+    };
+  }
+
+  private List<MaintenanceWindow> maintenanceWindows() {
+    return Objects.requireNonNullElse(spec.maintenanceWindows(), List.<MaintenanceWindowSpec>of())
+        .stream()
+        .map(ClusterSettings::window)
+        .toList();
+  }
+
+  private static MaintenanceWindow window(MaintenanceWindowSpec spec) {
+    return new MaintenanceWindow(
+        Stream.of(DayOfWeek.values())
+            .filter(day -> spec.days() == null || spec.days().contains(shortName(day)))
+            .collect(Collectors.toUnmodifiableSet()),
+        LocalTime.parse(Objects.requireNonNull(spec.start())),
+        duration(spec.duration(), Duration.ZERO),
+        zone(spec));
+  }
+
+  private static String shortName(DayOfWeek day) {
+    return day.getDisplayName(TextStyle.SHORT, Locale.ENGLISH);
+  }
+
+  private static ZoneId zone(MaintenanceWindowSpec spec) {
+    String name = Objects.requireNonNullElse(spec.timeZone(), "UTC");
+    return ZoneId.getAvailableZoneIds().contains(name) ? ZoneId.of(name) : ZoneOffset.UTC;
+  }
+
+  /// The time zones of maintenance windows that nobody knows; UTC is taken for them.
+  public String unknownZones() {
+    return Objects.requireNonNullElse(spec.maintenanceWindows(), List.<MaintenanceWindowSpec>of())
+        .stream()
+        .map(MaintenanceWindowSpec::timeZone)
+        .filter(name -> name != null && !ZoneId.getAvailableZoneIds().contains(name))
+        .collect(Collectors.joining(", "));
+  }
+
+  private static boolean keeps(@Nullable String policy) {
+    return "Retain".equals(policy);
+  }
+
+  /// Null if the plane is plaintext.
+  public @Nullable TlsPlaneSpec tls(Plane plane) {
+    TlsSpec tls = spec.tls();
+    TlsPlaneSpec given = tls == null ? null : plane == Plane.PEER ? tls.peer() : tls.client();
+    if (given != null) {
+      return "None".equals(given.source()) ? null : given;
+    }
+    boolean byDefault = plane == Plane.PEER || (tls != null && tls.peer() == null);
+    return tlsDefaults && byDefault ? BY_OPERATOR : null;
+  }
+
+  /// Whether who connects on the plane must show a certificate.
+  public boolean asksForCertificates(Plane plane) {
+    TlsPlaneSpec tls = tls(plane);
+    return tls != null && (plane == Plane.PEER || !"None".equals(tls.clientAuth()));
+  }
+
+  ServiceSpec service() {
+    return Objects.requireNonNullElse(
+        spec.service(), new ServiceSpec(null, null, null, null, null));
+  }
+
+  public static Scheme scheme(@Nullable TlsPlaneSpec plane) {
+    return plane == null ? Scheme.HTTP : Scheme.HTTPS;
+  }
+
+  private DesiredState.FailurePolicy failurePolicy() {
+    FailurePolicySpec policy =
+        Objects.requireNonNullElse(
+            spec.failurePolicy(), new FailurePolicySpec(null, null, null, null, null));
+    return new DesiredState.FailurePolicy(
+        !"Manual".equals(policy.mode()),
+        duration(policy.replaceAfter(), DEFAULT_REPLACE_AFTER),
+        !"Wait".equals(policy.nodeLost()),
+        Objects.requireNonNullElse(policy.crashLoopRestarts(), DEFAULT_CRASH_LOOP_RESTARTS),
+        duration(policy.minTimeBetweenReplacements(), DEFAULT_BETWEEN_REPLACEMENTS));
+  }
+
+  public static long bytes(String quantity) {
+    try {
+      return Quantity.getAmountInBytes(new Quantity(quantity)).longValue();
+    } catch (IllegalArgumentException | ArithmeticException e) {
+      throw new IllegalArgumentException("not a quantity: " + quantity, e);
+    }
+  }
+
+  /// A duration such as `100ms`, `5m` or `1h`; validation let nothing else in.
+  static Duration duration(@Nullable String text, Duration fallback) {
+    if (text == null) {
+      return fallback;
+    }
+    int unit = 0;
+    while (unit < text.length() && Character.isDigit(text.charAt(unit))) {
+      unit++;
+    }
+    long count = Long.parseLong(text.substring(0, unit));
+    return switch (text.substring(unit)) {
+      case "ms" -> Duration.ofMillis(count);
+      case "s" -> Duration.ofSeconds(count);
+      case "m" -> Duration.ofMinutes(count);
+      case "h" -> Duration.ofHours(count);
+      default -> throw new IllegalArgumentException("not a duration: " + text);
+    };
+  }
+}

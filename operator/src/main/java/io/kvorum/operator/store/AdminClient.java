@@ -1,0 +1,310 @@
+package io.kvorum.operator.store;
+
+import com.google.common.util.concurrent.Futures;
+import com.google.common.util.concurrent.ListenableFuture;
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NegotiationType;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import io.kvorum.node.proto.etcd.ClusterGrpc;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.MaintenanceGrpc;
+import io.kvorum.node.proto.etcd.Member;
+import io.kvorum.node.proto.etcd.MemberAddRequest;
+import io.kvorum.node.proto.etcd.MemberListRequest;
+import io.kvorum.node.proto.etcd.MemberPromoteRequest;
+import io.kvorum.node.proto.etcd.MemberRemoveRequest;
+import io.kvorum.node.proto.etcd.MemberUpdateRequest;
+import io.kvorum.node.proto.etcd.MoveLeaderRequest;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.StatusRequest;
+import io.kvorum.node.proto.etcd.StatusResponse;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import java.net.InetSocketAddress;
+import java.security.GeneralSecurityException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import javax.net.ssl.SSLException;
+
+/// Calls to members, each pinned to one of them and bounded by a deadline.
+///
+/// One connection is kept for each member that answers. After a call without an answer it is
+/// dropped, so that the next call dials anew and does not inherit a back-off.
+public final class AdminClient implements AutoCloseable {
+
+  /// Long enough for a busy member, short enough for a pass over a cluster.
+  private static final long DEADLINE_MILLIS = 2_000;
+
+  /// A leadership transfer waits for the new leader: an election's time.
+  private static final long MOVE_LEADER_MILLIS = 5_000;
+
+  /// A connection into nowhere is noticed by then. Servers refuse pings more often than every 5 s.
+  private static final long KEEP_ALIVE_SECONDS = 10;
+
+  /// Kvorum's members answer this header with a trailer. Their Status has the version of etcd's
+  /// API.
+  private static final Metadata.Key<String> PRODUCT_VERSION =
+      Metadata.Key.of("kvorum-version", Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final Metadata.Key<String> FEATURE_LEVEL =
+      Metadata.Key.of("kvorum-feature-level", Metadata.ASCII_STRING_MARSHALLER);
+
+  private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+  private final Map<MemberEndpoint, ManagedChannel> channels = new ConcurrentHashMap<>();
+
+  /// What a status call gave: a reply, or the reason why there is none.
+  public sealed interface StatusOutcome {
+    record Replied(StatusReply reply) implements StatusOutcome {}
+
+    record Silent(String why) implements StatusOutcome {}
+  }
+
+  /// Asks all members at once; takes no longer than one call.
+  public Map<String, StatusOutcome> statuses(Map<String, MemberEndpoint> endpoints) {
+    var calls = new LinkedHashMap<String, ListenableFuture<StatusReply>>();
+    var outcomes = new LinkedHashMap<String, StatusOutcome>();
+    endpoints.forEach((name, endpoint) -> {
+      try {
+        calls.put(name, askStatus(endpoint));
+      } catch (StoreException e) {
+        outcomes.put(name, new StatusOutcome.Silent(String.valueOf(e.getMessage())));
+      }
+    });
+    calls.forEach(
+        (name, call) -> outcomes.put(name, await(endpoints.getOrDefault(name, NOWHERE), call)));
+    return outcomes;
+  }
+
+  private static final MemberEndpoint NOWHERE = new MemberEndpoint("", 0, "", null);
+
+  private ListenableFuture<StatusReply> askStatus(MemberEndpoint endpoint) {
+    var asked = new Metadata();
+    asked.put(PRODUCT_VERSION, "?");
+    var trailers = new AtomicReference<Metadata>();
+    ListenableFuture<StatusResponse> answer =
+        MaintenanceGrpc.newFutureStub(channel(endpoint))
+            .withInterceptors(
+                MetadataUtils.newAttachHeadersInterceptor(asked),
+                MetadataUtils.newCaptureMetadataInterceptor(new AtomicReference<>(), trailers))
+            .withDeadlineAfter(DEADLINE_MILLIS, TimeUnit.MILLISECONDS)
+            .status(StatusRequest.getDefaultInstance());
+    return Futures.transform(
+        answer, response -> reply(response, Objects.requireNonNull(trailers.get())), Runnable::run);
+  }
+
+  private StatusOutcome await(MemberEndpoint endpoint, ListenableFuture<StatusReply> call) {
+    try {
+      return new StatusOutcome.Replied(call.get(2 * DEADLINE_MILLIS, TimeUnit.MILLISECONDS));
+    } catch (ExecutionException e) {
+      Status status = Status.fromThrowable(e);
+      dropIfBroken(endpoint, status);
+      return new StatusOutcome.Silent(why(status));
+    } catch (TimeoutException e) {
+      return new StatusOutcome.Silent("request timed out");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return new StatusOutcome.Silent("interrupted");
+    }
+  }
+
+  private static StatusReply reply(StatusResponse response, Metadata trailers) {
+    return new StatusReply(
+        hex(response.getHeader().getClusterId()),
+        hex(response.getHeader().getMemberId()),
+        response.getLeader() == 0 ? "" : hex(response.getLeader()),
+        response.getIsLearner(),
+        Objects.requireNonNullElse(trailers.get(PRODUCT_VERSION), response.getVersion()),
+        featureLevel(trailers),
+        response.getDbSize(),
+        List.copyOf(response.getErrorsList()));
+  }
+
+  private static int featureLevel(Metadata trailers) {
+    String level = trailers.get(FEATURE_LEVEL);
+    return level != null && level.matches("[0-9]{1,9}") ? Integer.parseInt(level) : 0;
+  }
+
+  /// The member list as of now. Servers before 3.5 answer it from what they know themselves; after
+  /// a linearizable read on the same member that is no older than this call.
+  public List<MemberReply> members(MemberEndpoint endpoint) {
+    call(
+        endpoint,
+        "linearizable read",
+        channel ->
+            KVGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(DEADLINE_MILLIS, TimeUnit.MILLISECONDS)
+                .range(
+                    RangeRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("\0"))
+                        .setCountOnly(true)
+                        .build()));
+    var request = MemberListRequest.newBuilder().setLinearizable(true).build();
+    return call(
+        endpoint,
+        "MemberList",
+        channel ->
+            cluster(channel).memberList(request).getMembersList().stream()
+                .map(AdminClient::listed)
+                .toList());
+  }
+
+  private static MemberReply listed(Member member) {
+    return new MemberReply(
+        hex(member.getID()),
+        member.getName(),
+        List.copyOf(member.getPeerURLsList()),
+        List.copyOf(member.getClientURLsList()),
+        member.getIsLearner());
+  }
+
+  public void addLearner(MemberEndpoint endpoint, String peerUrl) {
+    var request = MemberAddRequest.newBuilder().addPeerURLs(peerUrl).setIsLearner(true).build();
+    call(endpoint, "MemberAdd", channel -> cluster(channel).memberAdd(request));
+  }
+
+  public void promote(MemberEndpoint endpoint, String id) {
+    var request = MemberPromoteRequest.newBuilder().setID(number(id)).build();
+    call(endpoint, "MemberPromote", channel -> cluster(channel).memberPromote(request));
+  }
+
+  public void remove(MemberEndpoint endpoint, String id) {
+    var request = MemberRemoveRequest.newBuilder().setID(number(id)).build();
+    call(endpoint, "MemberRemove", channel -> cluster(channel).memberRemove(request));
+  }
+
+  public void updatePeerUrl(MemberEndpoint endpoint, String id, String peerUrl) {
+    var request = MemberUpdateRequest.newBuilder().setID(number(id)).addPeerURLs(peerUrl).build();
+    call(endpoint, "MemberUpdate", channel -> cluster(channel).memberUpdate(request));
+  }
+
+  /// Only the leader itself takes this call.
+  public void moveLeader(MemberEndpoint leader, String to) {
+    var request = MoveLeaderRequest.newBuilder().setTargetID(number(to)).build();
+    call(
+        leader,
+        "MoveLeader",
+        channel ->
+            MaintenanceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(MOVE_LEADER_MILLIS, TimeUnit.MILLISECONDS)
+                .moveLeader(request));
+  }
+
+  private static ClusterGrpc.ClusterBlockingStub cluster(ManagedChannel channel) {
+    return ClusterGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(DEADLINE_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private <T> T call(MemberEndpoint endpoint, String operation, Function<ManagedChannel, T> call) {
+    try {
+      return call.apply(channel(endpoint));
+    } catch (StatusRuntimeException e) {
+      boolean answered =
+          switch (e.getStatus().getCode()) {
+            case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, UNKNOWN, INTERNAL -> false;
+            default -> true;
+          };
+      dropIfBroken(endpoint, e.getStatus());
+      throw new StoreException(operation, endpoint, why(e.getStatus()), answered);
+    }
+  }
+
+  private static String why(Status status) {
+    if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+      // Its own text holds times: it would differ at each call, and so would every status.
+      return "request timed out";
+    }
+    String description = status.getDescription();
+    String code = status.getCode().name();
+    return description == null ? code : code + ": " + description;
+  }
+
+  private ManagedChannel channel(MemberEndpoint endpoint) {
+    return channels.computeIfAbsent(endpoint, this::dial);
+  }
+
+  private ManagedChannel dial(MemberEndpoint endpoint) {
+    NettyChannelBuilder builder =
+        NettyChannelBuilder.forAddress(new InetSocketAddress(endpoint.address(), endpoint.port()))
+            .eventLoopGroup(loop)
+            .channelType(NioSocketChannel.class)
+            .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+            .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+            .directExecutor();
+    MemberEndpoint.Certificates tls = endpoint.tls();
+    if (tls == null) {
+      return builder.negotiationType(NegotiationType.PLAINTEXT).build();
+    }
+    if (!tls.missing().isEmpty()) {
+      throw unusable(endpoint, tls, "it has no " + String.join(", ", tls.missing()));
+    }
+    try {
+      return builder
+          .overrideAuthority(endpoint.host())
+          .sslContext(
+              GrpcSslContexts.forClient()
+                  .trustManager(tls.chain("ca.crt"))
+                  .keyManager(tls.privateKey(), tls.chain("tls.crt"))
+                  .build())
+          .build();
+    } catch (SSLException | GeneralSecurityException | IllegalArgumentException e) {
+      throw unusable(endpoint, tls, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static StoreException unusable(MemberEndpoint endpoint, MemberEndpoint.Certificates tls, String why) {
+    return new StoreException(
+        "TLS", endpoint, "Secret %s cannot be used: %s".formatted(tls.secret(), why), true);
+  }
+
+  private void dropIfBroken(MemberEndpoint endpoint, Status status) {
+    if (status.getCode() == Status.Code.UNAVAILABLE) {
+      drop(endpoint);
+    }
+  }
+
+  private void drop(MemberEndpoint endpoint) {
+    ManagedChannel channel = channels.remove(endpoint);
+    if (channel != null) {
+      channel.shutdownNow();
+    }
+  }
+
+  /// Drops connections to members of a cluster that are not among these any more.
+  public void keepOnly(String hostSuffix, List<MemberEndpoint> endpoints) {
+    for (MemberEndpoint known : List.copyOf(channels.keySet())) {
+      if (known.host().endsWith(hostSuffix) && !endpoints.contains(known)) {
+        drop(known);
+      }
+    }
+  }
+
+  static String hex(long id) {
+    return Long.toHexString(id);
+  }
+
+  private static long number(String hex) {
+    return Long.parseUnsignedLong(hex, 16);
+  }
+
+  @Override
+  public void close() {
+    List.copyOf(channels.keySet()).forEach(this::drop);
+    var _ = loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+  }
+}

@@ -1,0 +1,62 @@
+package io.kvorum.operator.store;
+
+import io.kvorum.node.net.tls.Pem;
+import io.kvorum.operator.plan.Scheme;
+import java.security.InvalidKeyException;
+import java.security.PrivateKey;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// Where one member answers, and how. `host` is the name its certificate bears; the address is what
+/// is dialled, so that a name that does not resolve yet makes nobody look dead.
+public record MemberEndpoint(String address, int port, String host, @Nullable Certificates tls) {
+
+  /// What the Secret of a plane holds, by its keys.
+  public record Certificates(String secret, Map<String, String> pems) {
+
+    public static final List<String> KEYS = List.of("ca.crt", "tls.crt", "tls.key");
+
+    /// The same with another text under one key.
+    public Certificates with(String key, String pem) {
+      var changed = new TreeMap<>(pems);
+      changed.put(key, pem);
+      return new Certificates(secret, changed);
+    }
+
+    public String pem(String key) {
+      return pems.getOrDefault(key, "");
+    }
+
+    /// The certificates under one of the keys.
+    ///
+    /// @throws CertificateException saying which key holds what instead
+    public List<X509Certificate> chain(String key) throws CertificateException {
+      try {
+        return Pem.certificates(pem(key));
+      } catch (CertificateException e) {
+        throw new CertificateException(key + " " + e.getMessage(), e);
+      }
+    }
+
+    public PrivateKey privateKey() throws InvalidKeyException {
+      try {
+        return Pem.privateKey(pem("tls.key"));
+      } catch (InvalidKeyException e) {
+        throw new InvalidKeyException("tls.key " + e.getMessage(), e);
+      }
+    }
+
+    /// The keys without which nobody can be asked.
+    public List<String> missing() {
+      return KEYS.stream().filter(key -> pem(key).isEmpty()).toList();
+    }
+  }
+
+  Scheme scheme() {
+    return tls == null ? Scheme.HTTP : Scheme.HTTPS;
+  }
+}

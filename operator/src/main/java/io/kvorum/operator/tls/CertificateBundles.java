@@ -1,0 +1,249 @@
+package io.kvorum.operator.tls;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kvorum.crds.TlsPlaneSpec;
+import io.kvorum.operator.pods.Labels;
+import io.kvorum.operator.pods.Plane;
+import io.kvorum.operator.pods.PodTemplate;
+import io.kvorum.operator.pods.ApiRejection;
+import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.store.MemberEndpoint.Certificates;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps the Secrets that the members of one cluster mount. What is wrong with a source never
+/// reaches them: they keep what they have.
+public final class CertificateBundles {
+
+  /// Passes follow each other within milliseconds, and Secrets are in no cache.
+  private static final Duration GOOD_FOR = Duration.ofSeconds(3);
+
+  /// When nothing is wrong and nothing under way.
+  private static final Duration GOOD_AT_REST_FOR = Duration.ofSeconds(10);
+
+  /// So long cert-manager may take before somebody has to look.
+  private static final Duration ISSUING = Duration.ofSeconds(45);
+
+  private final KubernetesClient client;
+
+  /// The last look: at which cluster and spec, since when these are the same, when, and what it
+  /// found.
+  private List<Object> subject = List.of();
+
+  private Instant since = Instant.EPOCH;
+  private Instant looked = Instant.EPOCH;
+  private TlsState found = TlsState.NONE;
+
+  public CertificateBundles(KubernetesClient client) {
+    this.client = client;
+  }
+
+  /// Takes each plane's next step, unless the cluster is paused. A failure is a part of the answer:
+  /// repairs of members go on.
+  public TlsState keep(ClusterSettings settings, List<Pod> pods, Instant now) {
+    List<Object> asked = List.of(settings.uid(), settings.spec(), settings.tlsDefaults());
+    if (!asked.equals(subject)) {
+      since = now;
+    } else if (Duration.between(looked, now).abs().compareTo(goodFor()) < 0) {
+      return found;
+    }
+    var secrets = new Secrets(client, settings);
+    looked = now;
+    try {
+      found =
+          Stream.of(Plane.values())
+              .map(plane -> new Pass(settings, secrets, plane, pods).run())
+              .reduce(TlsState.NONE, TlsState::and);
+    } catch (KubernetesClientException e) {
+      // Kubernetes can't answer now, or another operator was faster: what was found before stands.
+      if (!asked.equals(subject)) {
+        found =
+            new TlsState("", "cannot read the Secrets: " + ApiRejection.message(e), false, "", Map.of());
+      }
+    }
+    subject = asked;
+    return found;
+  }
+
+  private Duration goodFor() {
+    return found.fault().isEmpty() && found.waiting().isEmpty() ? GOOD_AT_REST_FOR : GOOD_FOR;
+  }
+
+  /// One look at one plane.
+  private final class Pass {
+
+    private final ClusterSettings settings;
+    private final Secrets secrets;
+    private final Plane plane;
+    private final List<Pod> pods;
+
+    /// The bundle, once it is known to be usable.
+    private @Nullable Certificates bundle;
+
+    private Map<Plane, Instant> expiry = Map.of();
+
+    Pass(ClusterSettings settings, Secrets secrets, Plane plane, List<Pod> pods) {
+      this.settings = settings;
+      this.secrets = secrets;
+      this.plane = plane;
+      this.pods = pods;
+    }
+
+    TlsState run() {
+      TlsPlaneSpec spec = settings.tls(plane);
+      if (spec == null) {
+        return plane == Plane.PEER ? TlsState.bySpec(settings, pods) : TlsState.NONE;
+      }
+      try {
+        Certificates stored = secrets.readOwn(plane.bundle(settings.naming()));
+        use(stored);
+        return Boolean.TRUE.equals(settings.spec().paused())
+            ? result(pods.isEmpty() ? "" : fault(stored, List.of()), "")
+            : result("", advance(spec));
+      } catch (GeneralSecurityException e) {
+        return result(String.valueOf(e.getMessage()), "");
+      } catch (KubernetesClientException e) {
+        return result(withAdvice(ApiRejection.words(e).orElseThrow(() -> e)), "");
+      }
+    }
+
+    /// The operator's owner may have left out rights to Secrets and Certificates on purpose.
+    private String withAdvice(String refusal) {
+      return refusal.matches(".* cannot \\w+ resource .*")
+          ? refusal
+              + "; grant the operator this permission (see the chart's rbac values), or use" + " another certificate source"
+          : refusal;
+    }
+
+    private TlsState result(String fault, String waiting) {
+      String field = "spec.tls." + plane.text() + ": ";
+      boolean usable = bundle != null && fault(bundle, List.of()).isEmpty();
+      return new TlsState(
+          fault.isEmpty() ? "" : field + fault,
+          waiting.isEmpty() ? "" : field + waiting,
+          usable,
+          bundle == null ? "" : bundle.pem("ca.crt"),
+          expiry);
+    }
+
+    private void use(Certificates stored) {
+      expiry = CertificateCheck.expiry(stored).map(end -> Map.of(plane, end)).orElse(Map.of());
+      if (stored.equals(bundle) || CertificateCheck.fault(stored, false, List.of()).isEmpty()) {
+        bundle = stored;
+      }
+    }
+
+    private String fault(Certificates certificates, List<String> hosts) {
+      return CertificateCheck.fault(certificates, settings.asksForCertificates(plane), hosts);
+    }
+
+    /// Writes what is next, and tells what is waited for then.
+    private String advance(TlsPlaneSpec spec) throws GeneralSecurityException {
+      // Pods from before the bundles have mounted their source: that is where the way begins.
+      for (Pod pod : pods) {
+        String mounted = PodTemplate.secret(pod, plane);
+        if (bundle == null
+            && !mounted.isEmpty()
+            && fault(secrets.read(mounted), List.of()).isEmpty()) {
+          write(secrets.read(mounted));
+        }
+      }
+      Certificates source = source(spec);
+      if (spec.issuerRef() != null && source.pem("tls.crt").isEmpty()) {
+        String words =
+            "cert-manager has not issued the certificate yet; see kubectl describe certificate " + source.secret();
+        if (looked.isBefore(since.plus(ISSUING))) {
+          return words;
+        }
+        throw new CertificateException(words);
+      }
+      // A Pod that is being deleted never starts again, and on a lost node it never ends.
+      List<Pod> staying = pods.stream().filter(pod -> !pod.isMarkedForDeletion()).toList();
+      String fault =
+          fault(
+              source,
+              staying.stream()
+                  .map(pod -> settings.naming().host(pod.getMetadata().getName()))
+                  .sorted()
+                  .toList());
+      if (!fault.isEmpty()) {
+        throw new CertificateException(fault);
+      }
+      Rotation next =
+          bundle == null
+              ? new Rotation(source, "")
+              : Rotation.next(bundle, source, new Handshakes(plane, staying));
+      if (!next.waiting().isEmpty() && next.bundle().equals(bundle)) {
+        staying.forEach(pod -> triggerSecretSync(pod, next.bundle()));
+      }
+      write(next.bundle());
+      if (plane == Plane.CLIENT && spec.secretRef() == null && spec.issuerRef() == null) {
+        keepApplication(next.bundle(), source);
+      }
+      return next.waiting();
+    }
+
+    /// A kubelet brings a changed Secret within 90 seconds, but at once when the Pod changes.
+    private void triggerSecretSync(Pod pod, Certificates awaited) {
+      String key = Labels.AWAITED_BUNDLE + plane.text();
+      String version =
+          Integer.toHexString(Objects.hash(awaited.pem("ca.crt"), awaited.pem("tls.crt")));
+      if (version.equals(pod.getMetadata().getAnnotations().get(key))) {
+        return;
+      }
+      try {
+        client
+            .resource(pod)
+            .patch(
+                PatchContext.of(PatchType.JSON_MERGE),
+                "{\"metadata\":{\"annotations\":{\"%s\":\"%s\"}}}".formatted(key, version));
+      } catch (KubernetesClientException _) {
+        // The files arrive all the same, only later.
+      }
+    }
+
+    /// Applications take the same steps as members.
+    private void keepApplication(Certificates members, Certificates source)
+        throws GeneralSecurityException {
+      Certificates app = own("app");
+      if (!app.missing().isEmpty() || members.pem("tls.crt").equals(source.pem("tls.crt"))) {
+        app = OperatorCa.of(own("ca"), looked).issue(app, "app", List.of());
+      }
+      secrets.write(app.with("ca.crt", members.pem("ca.crt")));
+    }
+
+    private void write(Certificates content) throws CertificateException {
+      use(secrets.write(new Certificates(plane.bundle(settings.naming()), content.pems())));
+    }
+
+    private Certificates source(TlsPlaneSpec spec) throws GeneralSecurityException {
+      if (spec.secretRef() != null) {
+        return secrets.read(Objects.requireNonNull(spec.secretRef().name()));
+      }
+      if (spec.issuerRef() != null) {
+        Certificates issued = own("cert-manager");
+        CertManagerRequest.ask(client, settings, plane, spec.issuerRef(), issued.secret());
+        return issued;
+      }
+      OperatorCa authority = OperatorCa.of(own("ca"), looked);
+      secrets.write(authority.own());
+      return secrets.write(
+          authority.issue(own("members"), plane.commonName(), plane.hosts(settings.naming())));
+    }
+
+    private Certificates own(String what) throws CertificateException {
+      return secrets.readOwn(plane.secret(settings.naming(), what));
+    }
+  }
+}

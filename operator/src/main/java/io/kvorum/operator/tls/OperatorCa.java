@@ -1,0 +1,89 @@
+package io.kvorum.operator.tls;
+
+import io.kvorum.node.net.tls.CertificateIssuer;
+import io.kvorum.node.net.tls.Pem;
+import io.kvorum.operator.store.MemberEndpoint.Certificates;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+import javax.security.auth.x500.X500Principal;
+
+/// The operator's own certificate authority for one plane of a cluster. It and its certificates are
+/// renewed after two thirds of their time.
+record OperatorCa(Certificates own, Instant now) {
+
+  private static final Duration AUTHORITY_LIFE = Duration.ofDays(3_650);
+  private static final Duration LEAF_LIFE = Duration.ofDays(90);
+
+  /// So far a node's clock may be behind the operator's.
+  private static final Duration SKEW = Duration.ofHours(1);
+
+  /// The one in the Secret, or a new one if that is empty. A renewal keeps name and key, so clients
+  /// that have the certificate from before go on.
+  static OperatorCa of(Certificates stored, Instant now) throws GeneralSecurityException {
+    if (!stored.missing().isEmpty()) {
+      var name = new X500Principal("CN=%s,OU=%s".formatted(stored.secret(), UUID.randomUUID()));
+      return signed(stored, name, CertificateIssuer.newKeys(), now);
+    }
+    X509Certificate certificate = stored.chain("tls.crt").getFirst();
+    return isDue(certificate, now)
+        ? signed(
+            stored,
+            certificate.getSubjectX500Principal(),
+            new KeyPair(certificate.getPublicKey(), stored.privateKey()),
+            now)
+        : new OperatorCa(stored, now);
+  }
+
+  private static OperatorCa signed(
+      Certificates stored, X500Principal name, KeyPair keys, Instant now)
+      throws GeneralSecurityException {
+    String certificate =
+        new CertificateIssuer(name, keys.getPrivate())
+            .authority(
+                new CertificateIssuer.Subject(
+                    name, keys.getPublic(), now.minus(SKEW), now.plus(AUTHORITY_LIFE)));
+    return new OperatorCa(filled(stored, certificate, keys, certificate), now);
+  }
+
+  /// The certificate in the Secret while that is good and this authority's, else a new one.
+  Certificates issue(Certificates stored, String commonName, List<String> hosts)
+      throws GeneralSecurityException {
+    X500Principal name = own.chain("tls.crt").getFirst().getSubjectX500Principal();
+    if (stored.missing().isEmpty()) {
+      X509Certificate leaf = stored.chain("tls.crt").getFirst();
+      if (leaf.getIssuerX500Principal().equals(name) && !isDue(leaf, now)) {
+        return stored.with("ca.crt", own.pem("tls.crt"));
+      }
+    }
+    KeyPair keys = CertificateIssuer.newKeys();
+    var issuer = new CertificateIssuer(name, own.privateKey());
+    var subject =
+        new CertificateIssuer.Subject(
+            new X500Principal("CN=" + commonName),
+            keys.getPublic(),
+            now.minus(SKEW),
+            now.plus(LEAF_LIFE));
+    return filled(stored, issuer.leaf(subject, hosts), keys, own.pem("tls.crt"));
+  }
+
+  private static Certificates filled(
+      Certificates stored, String certificate, KeyPair keys, String authority) {
+    return stored
+        .with("tls.crt", certificate)
+        .with("tls.key", Pem.text("PRIVATE KEY", keys.getPrivate().getEncoded()))
+        .with("ca.crt", authority);
+  }
+
+  /// Also one that a clock made which was ahead.
+  private static boolean isDue(X509Certificate certificate, Instant now) {
+    Instant from = certificate.getNotBefore().toInstant();
+    Instant until = certificate.getNotAfter().toInstant();
+    return now.isBefore(from)
+        || now.isAfter(until.minus(Duration.between(from, until).dividedBy(3)));
+  }
+}

@@ -1,0 +1,61 @@
+package io.kvorum.operator.tls;
+
+import io.kvorum.operator.pods.MemberArguments;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.kvorum.operator.pods.Plane;
+import io.kvorum.operator.pods.PodTemplate;
+import io.kvorum.operator.pods.ClusterSettings;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// How the certificates of a cluster stand.
+///
+/// @param fault what somebody has to mend, with the object's name; empty if nothing
+/// @param waiting what a change of certificates waits for; empty if none is under way
+/// @param usable whether every plane has a bundle that a new Pod can mount
+/// @param authorities the text of those in the bundles
+/// @param expiries when the bundle of each plane expires, or has expired
+public record TlsState(
+    String fault,
+    String waiting,
+    boolean usable,
+    String authorities,
+    Map<Plane, Instant> expiries) {
+
+  public static final TlsState NONE = new TlsState("", "", true, "", Map.of());
+
+  /// What can be said of it without reading a Secret.
+  public static TlsState bySpec(ClusterSettings settings, List<Pod> pods) {
+    String fault =
+        "spec.tls.peer: peer TLS is already enabled and cannot be changed back to source None";
+    return settings.tls(Plane.PEER) == null && pods.stream().anyMatch(MemberArguments::encryptsToPeers)
+        ? new TlsState(fault, "", false, "", Map.of())
+        : NONE;
+  }
+
+  /// This plane and another, as one.
+  TlsState and(TlsState other) {
+    boolean both = usable && other.usable;
+    var all = new HashMap<>(expiries);
+    all.putAll(other.expiries);
+    return new TlsState(
+        fault.isEmpty() ? other.fault : fault,
+        waiting.isEmpty() ? other.waiting : waiting,
+        both,
+        both ? authorities + other.authorities : "",
+        Map.copyOf(all));
+  }
+
+  /// When the first bundle expires; [Instant#MAX] if there is none.
+  public Instant expires() {
+    return expiries.values().stream().min(Comparator.naturalOrder()).orElse(Instant.MAX);
+  }
+
+  /// Why no member may be given a new Pod; empty if it may.
+  public String refusal() {
+    return usable ? "" : fault.isEmpty() ? waiting : fault;
+  }
+}

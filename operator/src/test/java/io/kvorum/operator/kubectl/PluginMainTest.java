@@ -1,0 +1,257 @@
+package io.kvorum.operator.kubectl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.client.server.mock.EnableKubernetesMockClient;
+import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
+import io.fabric8.mockwebserver.http.RecordedRequest;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.zip.ZipFile;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// The plugin's command line, against an API server that gives set answers.
+@EnableKubernetesMockClient(https = false)
+final class PluginMainTest {
+
+  private static final String OURS = "/apis/kvorum.io/v1alpha1/namespaces/team/";
+  private static final String CORE = "/api/v1/namespaces/team/";
+  private static final String OF_DEMO = "?labelSelector=kvorum.io%2Fcluster%3Ddemo";
+
+  private static final String DEMO =
+      """
+      {"apiVersion": "kvorum.io/v1alpha1", "kind": "StoreCluster",
+       "metadata": {"name": "demo", "namespace": "team", "generation": 1, "annotations": {
+         "kubectl.kubernetes.io/last-applied-configuration": "{\\"spec\\":{\\"version\\":\\"1\\",\\"paused\\":false}}"}},
+       "spec": {"version": "1", "replicas": 1, "paused": false},
+       "status": {"observedGeneration": 1, "verdict": "Healthy", "mayFail": 0, "readyReplicas": 1, "votingMembers": 1,
+         "members": [{"name": "demo-1", "memberID": "a1", "role": "Leader", "healthy": true, "version": "1"}]}}
+      """;
+
+  private record Result(int code, String out, String err) {}
+
+  @SuppressWarnings("NullAway.Init") // The extensions fill both in.
+  private KubernetesMockServer server;
+
+  @SuppressWarnings("NullAway.Init")
+  @TempDir
+  private Path folder;
+
+  @BeforeEach
+  void prepare() throws IOException {
+    Files.writeString(
+        folder.resolve("credential"),
+        """
+        {"apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential", "status": {"token": "from-exec"}}
+        """);
+    Files.writeString(
+        folder.resolve("config"),
+        """
+        current-context: here
+        clusters:
+          - {name: here, cluster: {server: "%s"}}
+          - {name: off, cluster: {server: "http://127.0.0.1:1"}}
+        contexts:
+          - {name: here, context: {cluster: here, user: me, namespace: team}}
+          - {name: away, context: {cluster: "off", user: me}}
+        users:
+          - name: me
+            user: {exec: {apiVersion: client.authentication.k8s.io/v1, command: cat, args: ["%s"]}}
+        """
+            .formatted(server.url("/"), folder.resolve("credential")));
+    answer(OURS + "storeclusters", 200, list(DEMO));
+    answer(OURS + "storeclusters/demo", 200, DEMO);
+    answer(OURS + "storeoperations", 403, status(403, "you may not list operations"));
+    answer(
+        "/apis/kvorum.io/v1alpha1/namespaces/closed/storeclusters", 403, status(403, "no entry"));
+    answer("/apis/kvorum.io/v1alpha1/namespaces/expired/storeclusters", 401, status(401, "who?"));
+  }
+
+  private void answer(String path, int code, String body) {
+    server.expect().get().withPath(path).andReturn(code, body).always();
+  }
+
+  private static String list(String... items) {
+    return "{\"items\": [" + String.join(",", items) + "]}";
+  }
+
+  private static String status(int code, String message) {
+    return "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"code\":%d,\"message\":\"%s\"}"
+        .formatted(code, message);
+  }
+
+  private Result run(String line) {
+    var words = new ArrayList<>(List.of(line.split(" ", -1)));
+    words.add(1, "--kubeconfig=" + folder.resolve("config"));
+    var out = new StringWriter();
+    var err = new StringWriter();
+    int code = Main.run(words, new PrintWriter(out, true), new PrintWriter(err, true));
+    return new Result(code, out.toString(), err.toString());
+  }
+
+  @Test
+  void status_usesNamespaceAndCredentialsOfTheKubeconfig() throws InterruptedException {
+    assertThat(run("status").out())
+        .startsWith("team/demo is Healthy: 1 of 1 voters are healthy, and none may fail. Next: nothing");
+    assertThat(server.getLastRequest().getHeader("Authorization")).isEqualTo("Bearer from-exec");
+  }
+
+  @Test
+  void output_isForPeopleOrPrograms() {
+    assertThat(run("members").out()).containsPattern("(?s)^MEMBER +ID .*\ndemo-1 +a1 +Leader");
+    assertThat(run("members -o yaml").out()).contains("cluster: \"demo\"", "memberID: \"a1\"");
+    assertThat(run("status demo -ojson").out()).contains("\"verdict\" : \"Healthy\"");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          status other             | 1 | there is no StoreCluster other in namespace team; found: demo
+          status -n closed         | 1 | no entry
+          status -n expired        | 1 | rejected your credentials
+          status -n bare           | 1 | is missing one of Kvorum's CRDs
+          status --context typo    | 1 | the kubeconfig has no context typo
+          status --context away    | 1 | cannot reach the Kubernetes API at http://127.0.0.1:1
+          status -o wide           | 2 | see kubectl kvorum status --help
+          stats                    | 2 | see kubectl kvorum --help
+          plan                     | 2 | --filename
+          plan -f nowhere.yaml     | 1 | there is no file nowhere.yaml
+          replace demo             | 1 | demo is not the name of a member
+          replace demo-7           | 1 | has no member demo-7, only demo-1
+          move-leader --timeout 5x | 2 | is not a duration
+          """)
+  void error_isOneLine(String line, int code, String words) {
+    Result result = run(line);
+    assertThat(result.err()).startsWith("error: ").contains(words).hasLineCount(1);
+    assertThat(result.code()).isEqualTo(code);
+  }
+
+  @Test
+  void operationThatFails_failsTheCommand() throws InterruptedException {
+    String operation =
+        """
+        {"apiVersion": "kvorum.io/v1alpha1", "kind": "StoreOperation", "metadata": {"name": "op", "namespace": "team"},
+         "status": {"phase": "Failed", "conditions": [{"type": "Ready", "message": "it is paused"}]}}
+        """;
+    server.expect().post().withPath(OURS + "storeoperations").andReturn(201, operation).always();
+    answer(OURS + "storeoperations/op", 200, operation);
+
+    assertThat(run("replace demo-1"))
+        .isEqualTo(
+            new Result(
+                1,
+                "storeoperation.kvorum.io/op created\n",
+                "error: StoreOperation op failed: it is paused\n"));
+    run("move-leader --wait=false");
+    assertThat(server.getLastRequest().getMethod()).isEqualTo("POST");
+  }
+
+  @Test
+  void plan_asksByADryRun_whatKubectlApplyWouldSend() throws IOException, InterruptedException {
+    Path file =
+        Files.writeString(
+            folder.resolve("new.yaml"),
+            "kind: Namespace\n---\nkind: StoreCluster\nmetadata: {name: demo}\nspec: {version: '2'}");
+    server
+        .expect()
+        .patch()
+        .withPath(OURS + "storeclusters/demo?fieldValidation=Strict&dryRun=All")
+        .andReturn(422, status(422, "spec.version is not valid"))
+        .once();
+
+    Result result = run("plan -f " + file);
+
+    RecordedRequest request = server.getLastRequest();
+    assertThat(result.err()).isEqualTo("error: spec.version is not valid\n");
+    // The file never had `replicas`, so a value from `kubectl scale` stays.
+    assertThat(request.getUtf8Body()).contains("\"spec\":{\"version\":\"2\",\"paused\":null}");
+  }
+
+  @Test
+  void logs_areMergedByTime_andAMissingOneIsTold() {
+    answer(CORE + "pods" + OF_DEMO, 200, list(pod("demo-1"), pod("demo-2"), pod("demo-3")));
+    log("demo-1", 100, 200, "{\"ts\":\"2026-01-01T00:00:02Z\"}\nmore\n");
+    log(
+        "demo-2",
+        100,
+        200,
+        "{\"ts\":\"2026-01-01T00:00:01.5Z\"}\n{\"ts\":\"2026-01-01T00:00:03Z\"}\n");
+    log("demo-3", 100, 500, status(500, "its node is gone"));
+
+    assertThat(run("logs").out())
+        .isEqualTo(
+            """
+            demo-2 {"ts":"2026-01-01T00:00:01.5Z"}
+            demo-1 {"ts":"2026-01-01T00:00:02Z"}
+            demo-1 more
+            demo-2 {"ts":"2026-01-01T00:00:03Z"}
+            cannot read the log of demo-3: its node is gone
+            """);
+  }
+
+  @Test
+  void report_hasWhatCanBeRead_withoutSecrets() throws IOException {
+    answer(CORE + "pods" + OF_DEMO, 200, list(pod("demo-1")));
+    log("demo-1", 10_000, 200, "it logs in with hush-hush\n");
+    Path file = folder.resolve("report.zip");
+
+    assertThat(run("report -f " + file).code()).isZero();
+
+    try (var zip = new ZipFile(file.toFile())) {
+      assertThat(read(zip, "pods.yaml")).contains("PASSWORD").doesNotContain("hush");
+      assertThat(read(zip, "logs/demo-1/store.log")).isEqualTo("it logs in with REDACTED\n");
+      assertThat(read(zip, "missing.txt")).contains("you may not list operations");
+    }
+    assertThat(run("report -f " + file).err()).contains("already exists");
+  }
+
+  private static String read(ZipFile zip, String name) throws IOException {
+    return new String(
+        zip.getInputStream(zip.getEntry(name)).readAllBytes(), StandardCharsets.UTF_8);
+  }
+
+  private static String pod(String name) {
+    return """
+    {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "%s", "namespace": "team"},
+     "spec": {"containers": [{"name": "store", "env": [{"name": "PASSWORD", "value": "hush-hush"}]}]},
+     "status": {"containerStatuses": [{"name": "store", "restartCount": 0}]}}
+    """
+        .formatted(name);
+  }
+
+  private void log(String pod, int lines, int code, String text) {
+    answer(
+        CORE + "pods/%s/log?pretty=false&container=store&tailLines=%d".formatted(pod, lines),
+        code,
+        text);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          re                 | replace report :4
+          status d           | demo :4
+          status --w         | --watch :4
+          move-leader --to d | demo-1 :4
+          replace -n team d  | demo-1 :4
+          replace -n bare d  | :4
+          plan -f n          | :0
+          """)
+  void completion_offersTheNextWords(String line, String words) {
+    assertThat(run("__complete " + line).out().lines()).containsExactly(words.split(" ", -1));
+  }
+}
