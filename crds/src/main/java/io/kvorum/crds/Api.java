@@ -1,6 +1,6 @@
 package io.kvorum.crds;
 
-/// The names under which the types stand in the Kubernetes API.
+/// The API group and version of the custom resources.
 public final class Api {
 
   public static final String GROUP = "kvorum.io";

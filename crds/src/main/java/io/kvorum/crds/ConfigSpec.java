@@ -11,7 +11,8 @@ import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
 import org.jspecify.annotations.Nullable;
 
-/// Settings of the store. The set is closed: names, addresses and bootstrap belong to the operator.
+/// `spec.config`: the configuration of the store. It has no free-form flags, because the operator
+/// manages names, addresses and bootstrapping.
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
 @ValidationRule(

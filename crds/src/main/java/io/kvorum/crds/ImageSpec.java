@@ -8,7 +8,7 @@ import io.fabric8.generator.annotation.Size;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Which image the members run: any server that speaks the etcd API and takes etcd's flags.
+/// `spec.image`: the members' image. Any server that has etcd's API and flags works.
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ImageSpec(

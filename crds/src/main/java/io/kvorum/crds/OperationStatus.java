@@ -5,9 +5,9 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import org.jspecify.annotations.Nullable;
 
-/// The change of the membership that is under way. It is written, conditioned on the version of the
-/// object it was decided on, before the change is made: an operator that decided on an older state
-/// loses the race and changes nothing.
+/// `status.operation`: the change in progress. The operator writes it before it makes the change,
+/// with optimistic locking. An operator that decided on stale state gets a conflict and changes
+/// nothing.
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record OperationStatus(

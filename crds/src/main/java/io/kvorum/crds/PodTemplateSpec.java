@@ -15,7 +15,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// What is added to each member's Pod. Probes, ports and the data volume belong to the operator.
+/// `spec.podTemplate`: additions to each member's Pod. The operator manages the probes, the ports
+/// and the data volume.
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record PodTemplateSpec(
@@ -45,7 +46,7 @@ public record PodTemplateSpec(
             "A strategic merge patch for the Pod spec, applied after the other" + " podTemplate fields. Use it to add environment variables, sidecars, init" + " containers, volumes or a service account. The member's container is named" + " store. Its image, command, ports, probes and data volume cannot be changed" + " here.")
         @Nullable ObjectNode spec) {
 
-  /// Labels and annotations; keys of the operator's own group are refused by its controller.
+  /// Labels and annotations. Keys that start with `kvorum.io/` are ignored.
   @JsonIgnoreProperties(ignoreUnknown = true)
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Metadata(

@@ -6,8 +6,8 @@ import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// What happens to a volume that is no longer used. A kept volume is used again only by a new
-/// cluster of the same name that adopts it.
+/// `spec.storage.retention`: whether unused volumes are kept. A kept volume is used again only if a
+/// new cluster of the same name adopts it.
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record RetentionSpec(

@@ -10,7 +10,7 @@ import io.fabric8.kubernetes.model.annotation.ShortNames;
 import io.fabric8.kubernetes.model.annotation.Singular;
 import io.fabric8.kubernetes.model.annotation.Version;
 
-/// A replicated key-value store: the state its owner wants, and the state the operator sees.
+/// A replicated key-value store cluster. The package comment explains how to add a field.
 @Group(Api.GROUP)
 @Version(Api.VERSION)
 @Plural("storeclusters")

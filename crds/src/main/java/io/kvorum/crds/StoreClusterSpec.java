@@ -14,7 +14,7 @@ import io.fabric8.kubernetes.model.annotation.SpecReplicas;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What the owner of a cluster wants. An absent field takes the default its description names.
+/// The desired state of a cluster. Each field's description names its default.
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record StoreClusterSpec(

@@ -9,8 +9,9 @@ import io.fabric8.kubernetes.model.annotation.StatusReplicas;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What the operator sees, and the few facts it must not forget (`bootstrapped`, `clusterID`,
-/// `lastSerial`, `operation`, `lastOperationID`, `lastReplacement`, `acceptedPod`).
+/// The observed state of a cluster. Some fields are also the operator's persistent state:
+/// `bootstrapped`, `clusterID`, `lastSerial`, `operation`, `lastOperationID`, `lastReplacement` and
+/// `acceptedPod`.
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record StoreClusterStatus(

@@ -9,8 +9,8 @@ import io.fabric8.kubernetes.model.annotation.ShortNames;
 import io.fabric8.kubernetes.model.annotation.Singular;
 import io.fabric8.kubernetes.model.annotation.Version;
 
-/// The operator's record of one member, written before the store or a Pod knows of it, so that an
-/// operator that stops halfway finds what it had begun. Users read it and leave it alone.
+/// The operator's record of one member. It is created before the member is added and before its
+/// Pod, so that a restarted operator can resume. Users should not edit it.
 @Group(Api.GROUP)
 @Version(Api.VERSION)
 @Plural("storemembers")

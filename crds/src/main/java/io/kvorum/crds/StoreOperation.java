@@ -9,8 +9,8 @@ import io.fabric8.kubernetes.model.annotation.ShortNames;
 import io.fabric8.kubernetes.model.annotation.Singular;
 import io.fabric8.kubernetes.model.annotation.Version;
 
-/// Something that the operator shall do to a cluster once. The operations of a cluster run one at a
-/// time, the oldest first. Deleting one that has not finished cancels it.
+/// A one-time action on a cluster. A cluster's operations run one at a time, oldest first. Deleting
+/// an unfinished operation cancels it.
 @Group(Api.GROUP)
 @Version(Api.VERSION)
 @Plural("storeoperations")

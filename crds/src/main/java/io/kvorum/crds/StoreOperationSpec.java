@@ -11,7 +11,7 @@ import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
 import org.jspecify.annotations.Nullable;
 
-/// What shall be done, and to which cluster. It never changes.
+/// The action and the cluster to run it on. It is immutable.
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
 @ValidationRule(
@@ -50,7 +50,7 @@ public record StoreOperationSpec(
           @JsonPropertyDescription("Name of the StoreCluster.")
           @Nullable String name) {}
 
-  /// Who shall lead.
+  /// The parameters of a leadership transfer.
   @JsonIgnoreProperties(ignoreUnknown = true)
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record MoveLeader(
@@ -59,7 +59,7 @@ public record StoreOperationSpec(
               "Name of the member that should become the leader. Default: the newest" + " healthy follower.")
           @Nullable String to) {}
 
-  /// Who shall be replaced.
+  /// The parameters of a replacement.
   @JsonIgnoreProperties(ignoreUnknown = true)
   public record ReplaceMember(
       @Required @Size(min = 1, max = 63) @JsonPropertyDescription("Name of the voting member to replace.")

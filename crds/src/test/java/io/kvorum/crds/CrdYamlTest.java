@@ -22,7 +22,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// The YAML of the CRDs in the chart is what the types say. `-Dgolden=rewrite` writes it anew.
+/// The CRDs in the chart match the Java types. `-Dgolden=rewrite` regenerates them.
 final class CrdYamlTest {
 
   private static final Path FOLDER =

@@ -30,15 +30,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.ParameterException;
 
-/// The operator's process.
+/// Starts the operator.
 public final class Main {
 
   private static final Logger LOG = LoggerFactory.getLogger(Main.class);
 
   private static final Duration SHUTDOWN_LIMIT = Duration.ofSeconds(5);
 
-  /// Passes of one cluster in ten seconds, whatever events come: more than a change of all its
-  /// members takes, which would stand still for the rest of the period.
+  /// The rate limit per cluster. It is above what replacing all members takes, because a change
+  /// that hits the limit pauses for the rest of the period.
   private static final int PASSES_PER_PERIOD = 500;
 
   private static final Duration RATE_PERIOD = Duration.ofSeconds(10);
@@ -46,10 +46,10 @@ public final class Main {
   private static final Duration LONGEST_RETRY = Duration.ofSeconds(30);
   private static final double RETRY_GROWTH = 2;
 
-  /// The client's own attempts at a call hold up the pass, which is made again anyway.
+  /// Client retries delay the reconciliation, which is retried anyway.
   private static final int CLIENT_RETRIES = 2;
 
-  /// How long an address is remembered. That of a Pod goes with it.
+  /// How long DNS results are cached. A recreated Pod gets a new address.
   private static final String NAME_SECONDS = "1";
 
   private Main() {}
@@ -76,8 +76,7 @@ public final class Main {
     System.exit(exitCode);
   }
 
-  /// A Pod's name may appear a moment after somebody has asked for it, so nobody remembers that it
-  /// was not there.
+  /// Turns off negative DNS caching: a Pod's name may appear just after a failed lookup.
   private static void rememberNamesBriefly() {
     Security.setProperty("networkaddress.cache.negative.ttl", "0");
     Security.setProperty("networkaddress.cache.ttl", NAME_SECONDS);
@@ -112,13 +111,13 @@ public final class Main {
         options.namespaces().isEmpty() ? "all" : String.join(", ", options.namespaces()));
   }
 
-  /// A signal is how it is asked to end, so that is no failure.
+  /// A signal is the normal way to stop, so the exit code is 0.
   private static void stop(Operator operator, LeaderElection leadership) {
     leadership.stop(operator);
     Runtime.getRuntime().halt(0);
   }
 
-  /// The operator as it runs, not started yet.
+  /// Builds the operator without starting it.
   static Operator operator(
       KubernetesClient client,
       ClusterReconciler reconciler,
@@ -164,7 +163,7 @@ public final class Main {
     }
   }
 
-  /// Before this operator leads it has no caches, and lives.
+  /// An operator on standby has no caches and counts as alive.
   private static boolean isAlive(Operator operator) {
     var runtime = operator.getRuntimeInfo();
     return !runtime.isStarted() || runtime.allEventSourcesAreHealthy();

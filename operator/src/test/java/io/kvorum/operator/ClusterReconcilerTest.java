@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// The whole operator, with its caches, against an API server that has a bad day.
+/// The whole operator, with its caches, against an API server that fails.
 final class ClusterReconcilerTest {
   private static final Duration BOUND = Duration.ofMinutes(2);
   private static final String WATCH = "GET .*/storeclusters\\?.*watch=true.*";

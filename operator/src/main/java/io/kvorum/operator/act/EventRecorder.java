@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Tells as Kubernetes Events of the cluster what was done (who joined, who left, and why) and what
-/// turned bad.
+/// Records Kubernetes Events for a cluster: the steps that were taken, and new problems.
 public final class EventRecorder {
 
   private static final Logger LOG = LoggerFactory.getLogger(EventRecorder.class);
@@ -43,7 +42,7 @@ public final class EventRecorder {
     }
   }
 
-  /// Warns of troubles the status tells now and did not tell before, in its words.
+  /// Records a Warning for each problem that is in the new status but not in the old one.
   public void warn(StoreCluster cluster, StoreClusterStatus now) {
     List<String> before = troubles(cluster.getStatus()).map(Condition::getReason).toList();
     var told = new HashSet<String>();

@@ -22,13 +22,13 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Which objects belong to a cluster.
+/// Manages the owner references, labels and finalizer of a cluster's objects.
 ///
-/// Its volumes go with it or outlive it, as the spec says at its deletion. A living cluster owns
-/// none: Kubernetes would delete them without asking what the spec says by then. One whose volumes
-/// are to go has a finalizer, under which it is made their owner.
+/// Volumes have no owner while the cluster exists, because garbage collection would ignore the
+/// retention policy. With `onClusterDelete: Delete` the cluster has a finalizer, and becomes the
+/// owner of its volumes only when it is deleted.
 ///
-/// What an earlier cluster of the same name left, and nobody owns, it can take over.
+/// A cluster can also adopt the orphaned objects of a previous cluster with the same name.
 public final class Ownership {
 
   /// Records are last: while one is left, the rest is looked for.
@@ -61,9 +61,9 @@ public final class Ownership {
     this.recent = recent;
   }
 
-  /// Lets a cluster that is being deleted go, with its volumes or without, as the spec says by now.
-  /// No volume gets an owner when the cluster's objects are to outlive it. It decides once: a cache
-  /// may still show the cluster after it was let go.
+  /// Applies the current retention policy to a cluster that is being deleted, and removes its
+  /// finalizer. An orphaning deletion keeps the volumes. It runs only once, although a cache may
+  /// still show the cluster afterwards.
   public void finalizeDeletion(ClusterSettings settings) {
     StoreCluster there = cluster(settings);
     if (there == null || !there.hasFinalizer(Labels.FINALIZER)) {
@@ -76,17 +76,16 @@ public final class Ownership {
     setFinalizer(settings, false);
   }
 
-  /// For a cluster that went at once, before it had the finalizer that its spec asked for.
-  /// Kubernetes collects the volumes whose owner is gone.
+  /// Handles a cluster that was deleted before it got its finalizer. Kubernetes garbage-collects
+  /// volumes whose owner is gone.
   public void collectVolumes(ClusterSettings settings) {
     if (!settings.keepsVolumesOfDeletedCluster()) {
       volumes(settings).forEach(volume -> claim(settings, volume, true));
     }
   }
 
-  /// Whoever deletes a cluster and orphans its objects has Kubernetes take the owners away, under a
-  /// finalizer for that time. After it they are there without an owner; after a deletion in the
-  /// foreground they are gone.
+  /// False for an orphaning deletion. Kubernetes then sets a finalizer while it removes the owner
+  /// references, and afterwards the objects exist without an owner.
   private boolean cascades(ClusterSettings settings, StoreCluster there) {
     if (there.hasFinalizer(ORPHANS)) {
       return false;
@@ -220,7 +219,7 @@ public final class Ownership {
     return new StepOutcome.Made();
   }
 
-  /// Changes an object only as it was seen: who was slower gets a conflict.
+  /// Patches with optimistic locking.
   private HasMetadata patch(HasMetadata seen, List<Operation> operations) {
     var version =
         new Operation(

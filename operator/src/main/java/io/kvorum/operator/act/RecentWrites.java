@@ -2,7 +2,7 @@ package io.kvorum.operator.act;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
 
-/// Told of what was written, so that a cache shows it before its watch does.
+/// Receives each written object, so that the cache has it before the watch delivers it.
 @FunctionalInterface
 public interface RecentWrites {
 

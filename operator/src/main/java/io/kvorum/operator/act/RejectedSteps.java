@@ -8,8 +8,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// The steps Kubernetes refused lately, with its words. Until they are tried again the planner does
-/// other things.
+/// The steps that Kubernetes recently rejected, with its messages. The planner skips them until
+/// they are retried.
 public final class RejectedSteps {
 
   /// A quota may be raised and a policy changed without a sign to the operator.

@@ -33,8 +33,8 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Makes the one write a step asks for. Each is safe to repeat and safe beside a second operator:
-/// names are unique, deletions name a UID, changes of the membership name an ID.
+/// Performs the write that a step asks for. Every write is idempotent and safe if two operators
+/// run: names are unique, deletions check the UID, and membership changes use the member ID.
 public final class StepExecutor {
 
   public static final String FIELD_MANAGER = "kvorum-operator";
@@ -60,8 +60,8 @@ public final class StepExecutor {
     this.ownership = new Ownership(client, recent);
   }
 
-  /// `SaveClusterRecord` is a write of the cluster's status, which belongs to the caller. What Kubernetes
-  /// refuses is an outcome for the status to tell; when it cannot answer, the caller tries again.
+  /// The caller performs `SaveClusterRecord`, because it writes the status. A rejection by
+  /// Kubernetes is returned as an outcome. Other API errors are thrown, and the caller retries.
   public StepOutcome perform(ClusterSettings settings, ClusterView view, Step step) {
     try {
       return step.mustBeFresh() && !isUpToDate(settings, view)
@@ -134,7 +134,7 @@ public final class StepExecutor {
     };
   }
 
-  /// Only over an object that is this cluster's, which the UID makes sure of.
+  /// Applies the object only if it belongs to this cluster. The UID guards against races.
   private StepOutcome apply(ClusterSettings settings, HasMetadata object) {
     HasMetadata there = client.resource(object).get();
     if (there != null) {
@@ -162,8 +162,8 @@ public final class StepExecutor {
         : new StepOutcome.Refused(fault);
   }
 
-  /// An object of the name that is this cluster's was made by an earlier pass, and may have lost
-  /// the labels by which it is seen; one that is not is in the way.
+  /// If the object already exists and is this cluster's, an earlier reconciliation created it, and
+  /// its labels are restored. Otherwise it blocks the step.
   private StepOutcome create(ClusterSettings settings, HasMetadata object) {
     try {
       return written(client.resource(object).create());
@@ -195,8 +195,8 @@ public final class StepExecutor {
         : onStore(view, null, endpoint -> stores.addLearner(endpoint, add.peerUrl()));
   }
 
-  /// By its version: a record may have changed and changed back, and a late write would date an
-  /// outage from before the member's recovery.
+  /// Compares resource versions, because a record may have changed and changed back. A late write
+  /// would then date an outage from before the member's recovery.
   private StepOutcome save(String namespace, ClusterView view, Step.SaveRecord save) {
     StoreMember there =
         client.resources(StoreMember.class).inNamespace(namespace).withName(save.member()).get();

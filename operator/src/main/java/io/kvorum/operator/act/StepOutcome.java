@@ -1,18 +1,18 @@
 package io.kvorum.operator.act;
 
-/// What became of a step.
+/// The result of performing a step.
 public sealed interface StepOutcome {
 
   /// The write was made, or had been made before.
   record Made() implements StepOutcome {}
 
-  /// Kubernetes judged it and does not take it, for this reason. It would say the same again.
+  /// Kubernetes rejected the write, and would reject it again.
   record Refused(String why) implements StepOutcome {}
 
-  /// Kubernetes says that the object is not as it was seen (404, 409). The next look should tell.
+  /// The object changed or disappeared after it was observed (404, 409).
   record Conflict(String why) implements StepOutcome {}
 
-  /// The store refused, somebody was faster or nobody answered; the next look tells what is so.
+  /// The store rejected the call or did not respond, or the observation was stale.
   record NotMade(String why) implements StepOutcome {}
 
   /// The step asked for no write.

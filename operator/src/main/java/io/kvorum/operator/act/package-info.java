@@ -1,4 +1,4 @@
-/// Carries out one step: one write, to Kubernetes or to the store.
+/// Performs one step: a single write to Kubernetes or to the store.
 @NullMarked
 package io.kvorum.operator.act;
 

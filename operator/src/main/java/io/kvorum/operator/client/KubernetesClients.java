@@ -20,7 +20,7 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/// Makes clients of the Kubernetes API.
+/// Creates Kubernetes API clients.
 public final class KubernetesClients {
 
   private static final char[] NO_PASSWORD = {};

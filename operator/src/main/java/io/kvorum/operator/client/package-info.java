@@ -1,4 +1,4 @@
-/// The connection to the Kubernetes API, for the operator and the kubectl plugin.
+/// What the operator and the kubectl plugin share: the Kubernetes client and the version.
 @NullMarked
 package io.kvorum.operator.client;
 

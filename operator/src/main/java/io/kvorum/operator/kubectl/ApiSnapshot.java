@@ -45,8 +45,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// A cluster as the operator's own [Observer] sees it from outside. The objects are read once from
-/// the API, and what members would say is taken from the cluster's status.
+/// Lets the plugin run the operator's [Observer]. Objects are read once from the API, and the
+/// members' responses are reconstructed from the cluster's status.
 final class ApiSnapshot implements ObjectCache, MemberStatusSource {
 
   /// What the API says to somebody who may not create Pods.

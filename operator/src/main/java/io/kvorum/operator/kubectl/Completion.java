@@ -9,8 +9,8 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/// Answers kubectl's question for the words that may come next: one on each line, then a line that
-/// tells the shell whether to offer files.
+/// Shell completion in kubectl's protocol: one candidate per line, then a directive that says
+/// whether to offer files.
 final class Completion {
 
   /// The first argument that `kubectl_complete-kvorum` passes.

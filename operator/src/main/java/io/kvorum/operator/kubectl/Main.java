@@ -12,8 +12,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 
-/// The process of `kubectl kvorum`. It ends with 0, with 1 after a failure, and with 2 after a
-/// mistake in the command line. Every error is one line.
+/// Starts `kubectl kvorum`. The exit code is 0 on success, 1 on failure and 2 for a usage error.
+/// Every error is one line.
 @Command(
     name = "kubectl kvorum",
     description = "Inspect and operate Kvorum StoreClusters.",

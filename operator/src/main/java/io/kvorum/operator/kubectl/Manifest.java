@@ -19,7 +19,8 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// A StoreCluster as a file has it, with the fields that nobody knows: the API server judges it.
+/// A StoreCluster as read from a file. Unknown fields are kept, so that the API server can reject
+/// them.
 record Manifest(ObjectNode object) {
 
   static final String LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";

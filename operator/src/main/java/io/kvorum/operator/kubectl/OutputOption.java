@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/// kubectl's flag `-o`, and its tables.
+/// The `-o` flag, and table formatting.
 final class OutputOption {
 
   private static final String BETWEEN_COLUMNS = "   ";

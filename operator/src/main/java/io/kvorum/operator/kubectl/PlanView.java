@@ -20,7 +20,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// What `plan` says of an edit: the steps that people care about, and their cost.
+/// The output of `plan`: the steps that matter to a user, and their effect on availability.
 ///
 /// @param outcome `Done`, `Waits`, `Refused` or `Unknown`
 /// @param lowestMayFail the fewest voters that may fail at any point; below 0 the store does not

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/// The Kubernetes API that kubectl's flags and the kubeconfig lead to.
+/// The plugin's access to the Kubernetes API, configured by kubectl's flags and the kubeconfig.
 final class PluginClient implements AutoCloseable {
 
   @Option(

@@ -1,6 +1,6 @@
 package io.kvorum.operator.kubectl;
 
-/// Why a command cannot go on, in words for its caller.
+/// A command failed. The message is written for the user.
 final class PluginException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

@@ -2,8 +2,8 @@ package io.kvorum.operator.kubectl;
 
 import java.time.Duration;
 
-/// The time between two looks of a command that follows something. Asking again needs no right to
-/// watch, and leaves no connection that could break.
+/// The polling interval of commands that follow changes. Unlike a watch, polling needs no extra
+/// permission and no long-lived connection.
 final class Polling {
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);

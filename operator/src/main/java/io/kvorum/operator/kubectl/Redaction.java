@@ -12,7 +12,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Takes what looks like a secret out of objects, and then the same values out of logs.
+/// Removes values that look like secrets from objects, and then the same values from logs.
 final class Redaction {
 
   static final String HIDDEN = "REDACTED";

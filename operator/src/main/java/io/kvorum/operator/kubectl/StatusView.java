@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// What `status` says of a cluster. The facts are the operator's; this adds what to do about them.
+/// The output of `status`: the cluster's status, and what to do next.
 ///
 /// @param details why the verdict is what it is, and what else is worth knowing
 public record StatusView(

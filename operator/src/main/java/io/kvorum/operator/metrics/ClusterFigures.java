@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/// What the gauges say of one cluster: its status, and what a status has no number for.
+/// The values behind one cluster's gauges: its status, and numbers that the status lacks.
 ///
 /// @param wanted the voters that the spec asks for
 /// @param zones how many zones have a voter that is ready

@@ -13,8 +13,8 @@ import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// How each cluster stands. A scrape reads the latest figures, so a series ends with its cluster,
-/// its operation or its reason.
+/// The per-cluster gauges. A scrape reads the latest values, so a series disappears with its
+/// cluster, operation or reason.
 final class ClusterGauges {
 
   private final PrometheusRegistry registry;

@@ -1,4 +1,4 @@
-/// The operator's `/metrics`: how each cluster stands, and what the operator did to it.
+/// The operator's Prometheus metrics: the state of each cluster, and the operator's actions.
 @NullMarked
 package io.kvorum.operator.metrics;
 

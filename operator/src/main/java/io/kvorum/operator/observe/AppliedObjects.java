@@ -8,9 +8,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// What was applied last, and the version each object had then. An object that has another version
-/// by now was changed by somebody; applying it again puts right what is the operator's, and changes
-/// nothing if nothing is wrong.
+/// Remembers each applied object and its resulting version. If the version differs later, someone
+/// has changed the object, and it is applied again.
 public final class AppliedObjects {
 
   private record Version(HasMetadata wanted, String uid, Object content) {}

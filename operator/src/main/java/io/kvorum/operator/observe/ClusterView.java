@@ -8,8 +8,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
-/// One look at a cluster: what the planner decides on, what only the status shows, where members
-/// answer, and the records as they were read.
+/// One observation of a cluster: the planner's input, details for the status, the members'
+/// endpoints, and the StoreMembers as they were read.
 public record ClusterView(
     ObservedState observed,
     Map<String, Details> details,

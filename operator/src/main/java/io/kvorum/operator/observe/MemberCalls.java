@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/// Asks the members of a cluster over the store's API, with deadlines.
+/// Fetches each member's status and the member list over the etcd API.
 public final class MemberCalls implements MemberStatusSource {
 
   /// Candidates for the member list that are asked before it counts as unknown.

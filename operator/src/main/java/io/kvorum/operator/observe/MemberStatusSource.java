@@ -12,8 +12,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 
-/// What the members of a cluster say. The operator asks them; `kubectl kvorum` cannot reach them,
-/// and reads what the operator has written down.
+/// The source of the members' statuses. The operator calls the members. The plugin cannot reach
+/// them, so it reads the StoreCluster's status.
 public interface MemberStatusSource {
 
   /// What each member says of itself and where it was asked, by name, and the store's member list.

@@ -11,7 +11,7 @@ import io.kvorum.crds.StoreOperation;
 import java.util.List;
 import java.util.Optional;
 
-/// What the caches hold of a cluster's namespace and of the nodes.
+/// Cached reads of a cluster's Kubernetes objects and of Nodes.
 public interface ObjectCache {
 
   List<StoreMember> records(String namespace, String cluster);

@@ -46,7 +46,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Looks at a cluster once: caches for Kubernetes, calls with deadlines for the store.
+/// Observes a cluster once and returns a [ClusterView].
 public final class Observer {
 
   private final KubernetesClient client;

@@ -4,7 +4,7 @@ import io.fabric8.kubernetes.api.model.APIGroupList;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import org.jspecify.annotations.Nullable;
 
-/// Tells whether this Kubernetes is OpenShift, by its list of API groups. Everybody may read that.
+/// Detects OpenShift by its API groups, which any account may list.
 public final class OpenShift {
 
   /// The group of the security context constraints, which assign user IDs.

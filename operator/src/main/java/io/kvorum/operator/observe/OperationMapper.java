@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Turns StoreOperations into the planner's requests, and their progress into a status.
+/// Converts StoreOperations to the planner's requests, and their progress back to a status.
 public final class OperationMapper {
 
   private OperationMapper() {}

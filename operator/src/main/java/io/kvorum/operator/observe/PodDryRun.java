@@ -28,8 +28,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Whether Kubernetes would take the Pod that members shall have by now. It is asked by a dry run
-/// before any Pod makes room for it: one that is refused afterwards leaves a member down.
+/// Checks with a dry run that Kubernetes accepts the desired Pod. This happens before an old Pod is
+/// deleted, because a rejection afterwards would leave a member down.
 final class PodDryRun {
 
   private static final Duration GOOD_FOR = Duration.ofSeconds(30);

@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Reads a Pod as the planner sees it.
+/// Converts a Pod to the planner's [PodState].
 final class PodMapper {
 
   private static final Set<String> IMAGE_TROUBLES =

@@ -11,7 +11,7 @@ import java.time.Instant;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Turns what the planner remembers into status fields and back.
+/// Converts between the planner's records and the status fields that store them.
 public final class StatusMapper {
 
   private StatusMapper() {}

@@ -1,4 +1,5 @@
-/// Looks at a cluster: at Kubernetes through caches, at the store through its members.
+/// Reads the state of a cluster: Kubernetes objects from the caches, and the store from its
+/// members.
 @NullMarked
 package io.kvorum.operator.observe;
 

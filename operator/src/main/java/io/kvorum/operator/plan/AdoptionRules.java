@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// What a cluster does about an earlier one of its name, before it is formed: two clusters behind
-/// one Service would answer in turns.
+/// Handles what a previous cluster of the same name left, before this one is bootstrapped.
+/// Otherwise two clusters could serve behind one Service.
 final class AdoptionRules {
 
   /// Why a volume without a record gets one.
@@ -15,8 +15,8 @@ final class AdoptionRules {
 
   private AdoptionRules() {}
 
-  /// Members that run without an owner are taken over. Volumes that were kept are taken up or left
-  /// alone as the owner says, and until then nothing is formed.
+  /// Adopts orphaned running members. Retained volumes are adopted or ignored as the spec says, and
+  /// nothing is bootstrapped until it says so.
   static Optional<Step> begin(Situation s) {
     ObservedState.Earlier earlier = s.observed().leftovers().earlier();
     if (s.clusterRecord().bootstrapped()) {
@@ -46,7 +46,8 @@ final class AdoptionRules {
     };
   }
 
-  /// Of two clusters one would have to give way, with data that nobody else has.
+  /// The volumes of several clusters cannot be adopted together, because one cluster's data would
+  /// be lost.
   private static Step adopt(Situation s, ObservedState.Earlier earlier, List<String> volumes) {
     String reason = "spec.storage.existingVolumes is Adopt";
     if (earlier.areSeveral()) {
@@ -65,9 +66,8 @@ final class AdoptionRules {
         : new Step.Inherit(reason);
   }
 
-  /// Each volume without a record gets its member back: until a cluster that was formed is heard
-  /// for the first time, and when there are fewer records than it had voters. Who is a member they
-  /// find out by themselves, from their data.
+  /// Creates a StoreMember for each volume without one, while an adopted cluster has not responded
+  /// yet or StoreMembers are missing. The members learn the membership from their data.
   static Stream<Step> takeUp(Situation s) {
     long recorded =
         s.observed().members().stream().filter(m -> m.record().memberId() != null).count();

@@ -2,7 +2,7 @@ package io.kvorum.operator.plan;
 
 import java.util.Optional;
 
-/// Forms the cluster, with one member. It is a phase of the cluster, passed once: all others join.
+/// Bootstraps a cluster. This happens once, and all later members join it.
 final class BootstrapRules {
 
   private BootstrapRules() {}
@@ -20,7 +20,7 @@ final class BootstrapRules {
   }
 
   /// The first member's record fixes its peer URL. So none is made while the Pod would be refused:
-  /// the edit that mends the spec may change the URL's scheme.
+  /// the edit that fixes the spec may change the URL's scheme.
   private static Step announce(Situation s) {
     if (!s.observed().refused().pod().isEmpty()) {
       return new Step.Wait(s.observed().refused().pod());

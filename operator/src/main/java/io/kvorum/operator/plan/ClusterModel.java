@@ -15,13 +15,13 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// A cluster on paper, in which every step succeeds at once. What is broken at the start stays
-/// broken: a lost node does not return, and lost data does not come back with a new Pod.
+/// An in-memory cluster for [Forecast], in which every step succeeds immediately. Existing failures
+/// persist: a lost node does not return, and a new Pod does not bring lost data back.
 final class ClusterModel {
 
   private static final MemberHealth DOWN = new MemberHealth.Silent("it is not running");
 
-  /// One member; mutable, because it lives.
+  /// The mutable state of one member.
   private static final class Part {
     private final ObservedMember first;
     private StoreMemberRecord record;
@@ -49,7 +49,7 @@ final class ClusterModel {
           health);
     }
 
-    /// The Pod that shows what no new Pod mends, if there is one.
+    /// The original Pod, if it shows a failure that a new Pod does not fix.
     PodState.@Nullable Present broken() {
       return first.pod() instanceof PodState.Present was
               && !first.answers()

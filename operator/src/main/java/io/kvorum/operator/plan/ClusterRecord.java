@@ -3,11 +3,10 @@ package io.kvorum.operator.plan;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/// The facts about a cluster that outlive every operator process; they stand in the cluster's
-/// status.
+/// The operator's persistent state for a cluster. It is stored in the StoreCluster's status.
 ///
-/// Invariants: `bootstrapped`, once true, stays true; `clusterId`, once set, never changes;
-/// `lastSerial` never falls.
+/// Invariants: `bootstrapped` never becomes false again, `clusterId` never changes once set, and
+/// `lastSerial` never decreases.
 public record ClusterRecord(
     boolean bootstrapped,
     @Nullable String clusterId,
@@ -18,7 +17,7 @@ public record ClusterRecord(
 
   public static final ClusterRecord NONE = new ClusterRecord(false, null, 0, null, null, 0);
 
-  /// What is being done to the membership; one at a time.
+  /// The kinds of operation. Only one runs at a time.
   public enum Kind {
     BOOTSTRAP_CLUSTER("BootstrapCluster"),
     /// The cluster is formed of the volumes that are there.
@@ -39,8 +38,8 @@ public record ClusterRecord(
     }
   }
 
-  /// The one change that is under way. It is written before the change is made, conditioned on the
-  /// state it was decided on: of two operators only one gets to make it.
+  /// The change in progress. It is saved with optimistic locking before the change is made, so only
+  /// one of two operators can make it.
   public record Operation(long id, Kind kind, String target, Instant startedAt, String reason) {}
 
   /// The latest replacement of a failed member.

@@ -2,10 +2,10 @@ package io.kvorum.operator.plan;
 
 import java.util.Optional;
 
-/// Who has the data, and so which copy of it may go.
+/// Decides whether a copy of the data may be deleted.
 ///
-/// Every step that takes a volume, or a Pod whose volume would go with it, passes `objection`: a
-/// copy goes only while a quorum of other members is known, now, to hold the data.
+/// Every step that deletes a volume, or a Pod whose volume would be deleted with it, goes through
+/// `objection`. It is allowed only while a quorum of other members is known to have the data.
 public final class DataSafety {
 
   private DataSafety() {}
@@ -25,8 +25,8 @@ public final class DataSafety {
     return s.listKnown() && others >= Situation.quorum(s.voters().size());
   }
 
-  /// Before the cluster is formed nobody has written anything; a first member that has run may have
-  /// formed it while nobody looked.
+  /// A cluster that is not bootstrapped has no data. But a first member that has run may have
+  /// bootstrapped it since the last observation.
   private static boolean mayHoldData(Situation s, String member) {
     return s.clusterRecord().bootstrapped()
         || s.wasFormedBefore()
@@ -38,8 +38,8 @@ public final class DataSafety {
     return member.pod() instanceof PodState.Present pod && pod.phase() == PodState.Phase.RUNNING;
   }
 
-  /// The step that takes a member's Pod. Its volume goes with it once the claim is deleted; what is
-  /// unknown counts as deleted.
+  /// The step that deletes a member's Pod. If the claim is deleted or unknown, the volume counts as
+  /// deleted with the Pod.
   static Step.DeletePod withoutPod(ObservedMember member, PodState.Present pod, String reason) {
     boolean volumeGoes =
         switch (member.volume()) {
@@ -49,8 +49,8 @@ public final class DataSafety {
     return new Step.DeletePod(member.name(), pod.uid(), volumeGoes, reason);
   }
 
-  /// Whether the claim that the member's data came to lie under is being deleted, or is gone: who
-  /// takes its finalizers away is rid of the claim at once, and the Pod runs on with the volume.
+  /// Whether the claim with the member's data is terminating or gone. Removing a claim's finalizers
+  /// deletes it at once, while the Pod keeps running on the volume.
   private static boolean goesWithPod(ObservedMember member, VolumeState claim) {
     String known = member.record().volumeUid();
     if (claim instanceof VolumeState.Present there
@@ -60,12 +60,12 @@ public final class DataSafety {
     return member.pod() instanceof PodState.Present pod && pod.phase() == PodState.Phase.RUNNING;
   }
 
-  /// Whether the name of the member's volume is taken by somebody else's.
+  /// Whether an unrelated claim has the member's name.
   static boolean isForeign(ObservedMember member) {
     return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Foreign _);
   }
 
-  /// Whether the volume the member is known by is there for a Pod.
+  /// Whether the member's recorded volume exists and can be mounted.
   public static boolean dataIsThere(ObservedMember member) {
     return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
         && !volume.terminating()
@@ -73,7 +73,7 @@ public final class DataSafety {
         && volume.uid().equals(member.record().volumeUid());
   }
 
-  /// Whether a member that does not answer can't come back as who it was.
+  /// Whether an unresponsive member has lost its data, and with it its identity.
   public static boolean hasLostData(ObservedMember member) {
     return !FailureDetector.dataGone(member).isEmpty();
   }

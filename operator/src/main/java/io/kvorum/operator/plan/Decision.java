@@ -2,9 +2,9 @@ package io.kvorum.operator.plan;
 
 import java.util.List;
 
-/// The step to take now, and those that were passed over because they cannot be taken.
+/// The step to take now, and the steps that were skipped because they are blocked.
 public record Decision(Step step, List<Objection> objections) {
 
-  /// A step and why it cannot be taken, in the words of whom it fails with.
+  /// A blocked step and the reason.
   public record Objection(Step step, String why) {}
 }

@@ -3,10 +3,10 @@ package io.kvorum.operator.plan;
 import java.time.Duration;
 import java.util.List;
 
-/// What the owner wants, with all defaults filled in.
+/// The spec as the planner needs it, with all defaults applied.
 ///
-/// `templates` identify the Pod a member shall have, one for each scheme its peer URL can have.
-/// `maxLearners` is how many learners the members take at a time.
+/// `templates` are the hashes of the desired Pod, one for each peer URL scheme. `maxLearners` is
+/// how many learners the store accepts at a time.
 public record DesiredState(
     Naming naming,
     int replicas,
@@ -20,9 +20,9 @@ public record DesiredState(
     List<MaintenanceWindow> maintenanceWindows,
     FailurePolicy failurePolicy) {
 
-  /// What becomes of volumes that are there before the cluster is.
+  /// What to do with volumes that exist before the cluster does.
   public enum ExistingVolumes {
-    /// The owner has not said it: nothing is formed.
+    /// The user has not chosen, so the cluster is not bootstrapped.
     UNDECIDED,
     ADOPT,
     IGNORE

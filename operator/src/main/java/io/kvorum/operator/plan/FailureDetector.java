@@ -3,32 +3,35 @@ package io.kvorum.operator.plan;
 import io.kvorum.operator.plan.PodState.NodeState;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
-/// Judges a member that is not well.
+/// Decides whether an unhealthy member is recovering, has failed, or has lost its data.
+/// [MembershipRules#replaceFailed] then decides when to replace it.
 ///
-/// The texts hold no counters and no times: they stand in records, which are written only when they
-/// change.
+/// The messages contain no counters or times, because each change of a message costs a write to the
+/// StoreMember.
 final class FailureDetector {
 
-  /// With this code a store ends that finds an empty data directory under an identity in use.
+  /// The exit code of a member that has already joined and finds its data directory empty.
   static final int EXIT_IDENTITY_LOST = 64;
 
-  /// With these a member ends whose log or state is damaged, or differs from that of the others.
+  /// The exit codes of a member whose log or state is damaged, or differs from that of the others.
   private static final Set<Integer> EXIT_DAMAGED = Set.of(66, 67);
 
-  /// With this a member ends that can't load one of its libraries. A new volume would not help.
+  /// The exit code of a member that cannot load a library. A new volume would not help.
   private static final int EXIT_BROKEN_INSTALLATION = 69;
 
-  /// With this a member ends whose data or cluster is of a newer version. Nothing is damaged.
+  /// The exit code of a member whose data or cluster needs a newer version. Nothing is damaged.
   private static final int EXIT_TOO_OLD = 68;
 
   private final DesiredState desired;
+
+  /// The Pod templates of the members that respond. They are known to work.
   private final List<String> provenTemplates;
 
-  /// `provenTemplates` are those that members which are well run.
-  FailureDetector(DesiredState desired, List<String> provenTemplates) {
+  FailureDetector(DesiredState desired, List<ObservedMember> members) {
     this.desired = desired;
-    this.provenTemplates = provenTemplates;
+    this.provenTemplates = members.stream().filter(ObservedMember::answers).flatMap(member -> member.pod() instanceof PodState.Present pod ? Stream.of(pod.template()) : Stream.empty()).toList();
   }
 
   MemberDiagnosis of(ObservedMember member) {
@@ -70,7 +73,7 @@ final class FailureDetector {
     };
   }
 
-  /// Why the data a member is known by cannot be under it any more; empty when it may be.
+  /// Why the member's data is gone; empty if it may still exist.
   static String dataGone(ObservedMember member) {
     if (member.pod() instanceof PodState.Present pod
         && pod.exitCode().orElse(0) == EXIT_IDENTITY_LOST) {
@@ -120,7 +123,7 @@ final class FailureDetector {
     };
   }
 
-  /// This is all that shows of a lost node where Nodes can't be read.
+  /// Without permission to read Nodes, a stuck Pod is the only sign of a lost node.
   private MemberDiagnosis ofStuck(PodState.Present pod) {
     String why = pod.terminating() ? "its Pod is stuck terminating" : "its Pod is stuck starting";
     return pod.node() == NodeState.UNKNOWN
@@ -149,7 +152,7 @@ final class FailureDetector {
       return new MemberDiagnosis.NeedsUser(
           "its version is too old for this cluster; set spec.version back to the newer version");
     }
-    // Another version may take sound data for damaged.
+    // A different version may mistake intact data for damaged.
     if (EXIT_DAMAGED.contains(pod.exitCode().orElse(0))
         && provenTemplates.contains(pod.template())) {
       return new MemberDiagnosis.Failed("its data is damaged");
@@ -162,17 +165,5 @@ final class FailureDetector {
         ? new MemberDiagnosis.Failed(why)
         : new MemberDiagnosis.NeedsUser(
             why + " with settings that no healthy member uses; revert the last spec change");
-  }
-
-  /// The proof text of a member, if its template counts as proof.
-  static boolean provesTemplate(ObservedMember member) {
-    return member.answers() && member.pod() instanceof PodState.Present;
-  }
-
-  static String template(ObservedMember member) {
-    return switch (member.pod()) {
-      case PodState.Absent() -> "";
-      case PodState.Present pod -> pod.template();
-    };
   }
 }

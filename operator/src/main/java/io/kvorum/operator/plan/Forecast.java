@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
 
-/// What the operator would do from one look on, if every step succeeded and nothing new failed. The
-/// planner itself decides each step, against a [ClusterModel].
+/// The steps that the operator would take if every step succeeded and nothing else failed. The real
+/// planner chooses each step, against a [ClusterModel].
 ///
 /// @param why what the planner waits for or refuses; with `DONE` why nothing is left to do
 public record Forecast(List<Entry> entries, End end, String why) {
@@ -18,7 +18,7 @@ public record Forecast(List<Entry> entries, End end, String why) {
   /// How far the clock moves while the planner waits. An outage counts only with frequent looks.
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(30);
 
-  /// A wait that is longer counts as one for ever.
+  /// A wait that is longer counts as one forever.
   private static final Duration LONGEST_WAIT = Duration.ofHours(24);
 
   private static final Duration WEEK = Duration.ofDays(7);

@@ -2,8 +2,8 @@ package io.kvorum.operator.plan;
 
 import org.jspecify.annotations.Nullable;
 
-/// An entry of the store's member list, with the member this operator has a record of, if it has
-/// one; if not, somebody else added it and only they take it away.
+/// An entry of the store's member list, joined with the operator's own member. `member` is null if
+/// someone else added the entry; the operator never removes those.
 record ListedMember(MemberListEntry entry, @Nullable ObservedMember member) {
 
   MemberHealth health() {
@@ -14,7 +14,8 @@ record ListedMember(MemberListEntry entry, @Nullable ObservedMember member) {
     return member == null ? "" : member.zone();
   }
 
-  /// Whether the Service leads clients to it. A sidecar can keep a member that is well from that.
+  /// Whether the Service routes clients to it. A failing sidecar can prevent that for a healthy
+  /// member.
   boolean ready() {
     return member != null && member.pod() instanceof PodState.Present pod && pod.ready();
   }
@@ -26,8 +27,8 @@ record ListedMember(MemberListEntry entry, @Nullable ObservedMember member) {
     return entry.name().isEmpty() ? entry.id() : entry.name();
   }
 
-  /// It answers itself, sees a leader, and knows the role the list gives it. Another may answer in
-  /// its place: one that has got the address of a Pod that is gone, while the cache still shows it.
+  /// Whether it responds with its own ID, has a leader, and agrees with the list about its role.
+  /// The ID matters because another member may have taken over the IP address of a deleted Pod.
   boolean healthy() {
     return health() instanceof MemberHealth.Up up
         && up.memberId().equals(entry.id())

@@ -10,11 +10,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/// A time of the week in which members may be restarted that are well; it is open for a day at
-/// most.
+/// A weekly window, of at most a day, in which healthy members may be restarted.
 public record MaintenanceWindow(Set<DayOfWeek> days, LocalTime start, Duration duration, ZoneId zone) {
 
-  /// Whether one of them is open. Without any it is always time.
+  /// Whether any window is open. True if there are none.
   public static boolean isOpen(List<MaintenanceWindow> windows, Instant now) {
     return windows.isEmpty() || windows.stream().anyMatch(window -> window.isOpen(now));
   }

@@ -1,22 +1,23 @@
 package io.kvorum.operator.plan;
 
-/// What is to be thought of a voter that is not well, and so what may be done to it.
+/// The [FailureDetector]'s finding about an unhealthy voter. It determines whether the voter is
+/// replaced.
 sealed interface MemberDiagnosis {
 
   String why();
 
-  /// It comes back by itself or by a repair in place.
+  /// It will recover by itself or with a new Pod.
   record Recovering(String why) implements MemberDiagnosis {}
 
-  /// It may come back with its data, but nothing here can bring it: after a time it is replaced.
+  /// Its data may be intact, but the operator cannot restart it. It is replaced after a delay.
   record Failed(String why) implements MemberDiagnosis {}
 
-  /// It cannot come back as who it was.
+  /// Its data is lost. It is replaced immediately.
   record DataGone(String why) implements MemberDiagnosis {}
 
-  /// It may well be sound: it is never replaced.
+  /// It may be healthy, so it is never replaced.
   record NeverReplaced(String why) implements MemberDiagnosis {}
 
-  /// A new member would fare no better, or the spec forbids one: a person has to act.
+  /// A new member would fail too, or the spec forbids a replacement. The user has to act.
   record NeedsUser(String why) implements MemberDiagnosis {}
 }

@@ -1,6 +1,6 @@
 package io.kvorum.operator.plan;
 
-/// What a member says of itself.
+/// A member's response to a status request.
 public sealed interface MemberHealth {
 
   /// It answers. `leaderId` is empty when it sees no leader.

@@ -8,16 +8,16 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/// Who belongs to the cluster. Called only with a known list and a quorum of well voters.
+/// Adds, promotes, removes and replaces members. These rules run only when the member list is known
+/// and a quorum of voters is healthy.
 final class MembershipRules {
 
-  /// A learner blocks every other change of its kind; one that did not even start by then never
-  /// will.
+  /// How long a learner may take to start before it is removed. It blocks other new members.
   static final Duration LEARNER_START_LIMIT = Duration.ofMinutes(10);
 
   private MembershipRules() {}
 
-  /// More voters than wanted: one of them goes, the worst first.
+  /// Removes one voter if there are more than desired.
   static Optional<Step> removeSurplus(Situation s) {
     List<ListedMember> own = s.ownVoters();
     if (own.size() <= s.size()) {
@@ -54,9 +54,8 @@ final class MembershipRules {
         : "its volume is being deleted";
   }
 
-  /// One that has to leave and can; then one that is not well before one that is, one of the
-  /// fullest zone before others, any before the leader, the newest before older ones; one whose
-  /// removal is under way before all of its kind.
+  /// Chooses the voter to remove. In order of priority: one that must leave, an unhealthy one, one
+  /// in the fullest zone, a follower, one whose removal has started, the newest.
   private static ListedMember victim(Situation s, List<ListedMember> own) {
     return own.stream()
         .min(
@@ -97,8 +96,8 @@ final class MembershipRules {
         .orElseGet(() -> new Step.Wait("no healthy voter can take over leadership from " + leader.name()));
   }
 
-  /// A voter that will not come back makes room for a new member. One whose data is gone is first,
-  /// for it waits for no successor; then one whose replacement has begun.
+  /// Replaces a failed voter. One that has lost its data comes first, because it need not wait for
+  /// its replacement to start. Next is one whose replacement has begun.
   static Optional<Step> replaceFailed(Situation s) {
     return s.ownVoters().stream()
         .filter(listed -> !listed.healthy() && due(s, listed))
@@ -116,7 +115,8 @@ final class MembershipRules {
         : diagnosis;
   }
 
-  /// A request waits for no policy, only for a learner that is about to take the place anyway.
+  /// Whether to replace the voter now. A StoreOperation overrides the failure policy, and waits
+  /// only for a learner that is about to replace the voter anyway.
   private static boolean due(Situation s, ListedMember listed) {
     if (s.isToBeReplaced(listed) && s.learners().stream().allMatch(each -> each.member() == null)) {
       return true;
@@ -133,8 +133,8 @@ final class MembershipRules {
     };
   }
 
-  /// Between two replacements the cluster rests, for the load of one can make others look dead. Who
-  /// was down before the latest began is no such case.
+  /// Applies `replaceAfter` and `minTimeBetweenReplacements`. The load of one replacement can make
+  /// other members look dead, but not a member that was down before it began.
   private static boolean waitedLongEnough(Situation s, ListedMember listed) {
     StoreMemberRecord.Outage outage = listed.member() == null ? null : listed.member().record().outage();
     if (outage == null) {
@@ -151,9 +151,8 @@ final class MembershipRules {
     return rested && !now.isBefore(outage.since().plus(policy.replaceAfter()));
   }
 
-  /// Who takes the place gets a name first. While the old member's data may be intact, the new one
-  /// also gets a node before the old one is given up: what keeps the one from running may keep the
-  /// other, too.
+  /// Names the new member first. If the old member's data may be intact, the new Pod must also
+  /// start before the old member is removed, because the same cause may stop both.
   private static Step replace(Situation s, ListedMember failed, MemberDiagnosis diagnosis) {
     String why = diagnosis.why();
     if (!s.mayLose(failed)) {
@@ -178,8 +177,8 @@ final class MembershipRules {
         .orElseGet(() -> new Step.RemoveMember(failed.name(), failed.entry().id(), why));
   }
 
-  /// Whether its container runs and fails where others do not. Its successor may need the room that
-  /// its Pod takes, on a node or in a quota.
+  /// Whether its container is running but not ready. The replacement may need the capacity that its
+  /// Pod uses, on a node or in a quota.
   private static boolean holdsCapacity(ListedMember failed) {
     return failed.member() != null
         && failed.member().pod() instanceof PodState.Present pod
@@ -189,8 +188,8 @@ final class MembershipRules {
         && !pod.terminating();
   }
 
-  /// Whether a successor's empty volume ties it to a node that is lost, or can't be mounted:
-  /// another one tries anew.
+  /// Whether the replacement's empty volume is bound to a lost node or cannot be mounted. Another
+  /// replacement is then tried.
   private static boolean isStranded(Situation s, ClusterRecord.Operation replacement) {
     ObservedMember successor = s.member(replacement.target());
     return successor != null
@@ -203,7 +202,7 @@ final class MembershipRules {
         };
   }
 
-  /// What comes before a member is announced to the store: its record, and a place for its data.
+  /// Creates the StoreMember and the volume, which must exist before the member is added.
   private static Optional<Step> prepare(Situation s, String name) {
     ObservedMember next = s.member(name);
     if (next == null) {
@@ -214,7 +213,7 @@ final class MembershipRules {
     return next.record().volumeUid() == null ? Optional.of(s.createVolume(next)) : Optional.empty();
   }
 
-  /// What is left to do until a node has started the Pod of a member that is not announced yet.
+  /// The next step towards a running Pod for a member that has not been added yet.
   private static Optional<Step> place(Situation s, String name) {
     Optional<Step> step = prepare(s, name);
     ObservedMember next = s.member(name);
@@ -238,7 +237,7 @@ final class MembershipRules {
     };
   }
 
-  /// A learner is promoted as soon as the store agrees, or taken away when it is of no use.
+  /// Promotes a learner as soon as the store allows it, or removes one that cannot be promoted.
   static Optional<Step> promoteLearner(Situation s) {
     if (s.awaitsSecondLearner()) {
       return Optional.empty();
@@ -254,7 +253,7 @@ final class MembershipRules {
         .or(() -> steps.stream().findFirst());
   }
 
-  /// Somebody else's learner is theirs, and in the way only of ours.
+  /// A learner that the operator did not add is left alone, but it blocks new members.
   private static Optional<Step> promoteOrRemove(Situation s, ListedMember learner) {
     if (learner.member() != null) {
       return Optional.of(promoteOrRemove(s, learner, learner.member()));
@@ -328,7 +327,7 @@ final class MembershipRules {
         || s.listedMembers().stream().anyMatch(listed -> s.operationIs(Kind.ADD_MEMBER, listed.name()));
   }
 
-  /// Nothing new is begun while a voter is not well, for whatever reason.
+  /// Starts nothing new while any voter is unhealthy.
   static Optional<Step> awaitHealthyVoters(Situation s) {
     return s.voters().stream()
         .filter(listed -> !listed.healthy())
@@ -337,7 +336,7 @@ final class MembershipRules {
         .map(listed -> new Step.Wait(listed.name() + " is unhealthy: " + s.diagnose(listed).why()));
   }
 
-  /// Fewer members than wanted: one is announced, first here, then to the store.
+  /// Adds one member if there are fewer than desired.
   static Optional<Step> add(Situation s) {
     if (s.ownVoters().size() >= s.wanted()) {
       return Optional.empty();

@@ -2,7 +2,7 @@ package io.kvorum.operator.plan;
 
 import java.time.Instant;
 
-/// One member the operator has a record of, with everything seen of it.
+/// A member that has a StoreMember, with the state of its Pod, its volume and its process.
 public record ObservedMember(
     String name,
     int serial,
@@ -27,7 +27,7 @@ public record ObservedMember(
         && (there.node() != PodState.NodeState.GONE || answers());
   }
 
-  /// Whether it answers and sees no leader, for longer than its readiness probe bears.
+  /// Whether it responds but has had no leader for long enough to fail its readiness probe.
   public boolean isCutOff() {
     return answers() && !seesLeader() && !isReady();
   }

@@ -8,11 +8,11 @@ import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.stream.Stream;
 
-/// Everything seen of a cluster in one look.
+/// Everything that one reconciliation observed of a cluster.
 ///
-/// `members` are those with a record, by serial; `membership` is the store's own linearizable list.
-/// While that is unknown, `lastVoters` is how many voters it had when it was last read. `requests`
-/// are the StoreOperations that have not finished, the oldest first.
+/// `members` have a StoreMember and are sorted by serial. `membership` is the store's member list,
+/// read linearizably. While it is unknown, `lastVoters` is the last known number of voters.
+/// `requests` are the unfinished StoreOperations, oldest first.
 public record ObservedState(
     Instant now,
     ClusterRecord clusterRecord,
@@ -33,16 +33,16 @@ public record ObservedState(
         .toList();
   }
 
-  /// What Kubernetes would not take lately: the wanted Pod, for the reason `pod` (empty when it is
-  /// taken), and steps, with its words. They are tried again after a while.
+  /// What Kubernetes recently rejected: the desired Pod (`pod` is the reason, or empty) and steps,
+  /// with its messages. Both are retried later.
   public record Refused(String pod, Map<Step, String> steps) {
 
     public static final Refused NOTHING = new Refused("", Map.of());
   }
 
-  /// The objects around the members, each as it would be written now. `deletionWaits`: the
-  /// StoreCluster is not gone before the operator has seen to the volumes. `volumesMarked`: records
-  /// and volumes have their labels, and no volume has the cluster for an owner.
+  /// Whether the supporting objects are up to date. `deletionWaits`: the StoreCluster has its
+  /// finalizer. `volumesMarked`: StoreMembers and volumes have their labels, and the cluster owns
+  /// no volume.
   public record Supports(
       boolean peerService,
       boolean clientService,
@@ -58,9 +58,8 @@ public record ObservedState(
     EXISTING
   }
 
-  /// What bears the cluster's name and has no record: Pods (name and UID), volumes of this cluster
-  /// with the scheme of their member's peer URL, and the highest serial any volume of that name
-  /// carries, this cluster's or an earlier one's.
+  /// Objects with the cluster's name but no StoreMember: Pods, and this cluster's volumes with
+  /// their peer URL scheme. `highestSerial` includes the volumes of previous clusters.
   public record Leftovers(
       List<Stray> pods, SortedMap<String, Scheme> volumes, int highestSerial, Earlier earlier) {
 
@@ -68,9 +67,8 @@ public record ObservedState(
         new Leftovers(List.of(), Collections.emptySortedMap(), 0, Earlier.NONE);
   }
 
-  /// What is there of an earlier cluster of the same name: objects that are still being deleted
-  /// with it; members that run on without an owner; volumes that outlived it, or several such
-  /// clusters, of which each has its own list.
+  /// What a previous cluster of the same name left: objects that are still being deleted, orphaned
+  /// running members, and volumes, with one list per previous cluster.
   public record Earlier(List<String> ending, boolean members, List<List<String>> volumes) {
 
     public static final Earlier NONE = new Earlier(List.of(), false, List.of());

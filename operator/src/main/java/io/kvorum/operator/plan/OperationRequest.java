@@ -3,10 +3,10 @@ package io.kvorum.operator.plan;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/// A StoreOperation that has not finished: something that a person asks for once.
+/// An unfinished StoreOperation, as the planner sees it.
 ///
-/// @param member whom its spec names; empty if the operator shall choose
-/// @param startedAt when it was its turn; null before
+/// @param member the member that its spec names; empty if the operator chooses
+/// @param startedAt when it reached the front of the queue; null before that
 public record OperationRequest(
     String name,
     String uid,

@@ -8,16 +8,15 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Admits, refuses and ends StoreOperations, one at a time.
+/// Starts, rejects and completes StoreOperations, one at a time.
 ///
-/// A request that runs names a member by its ID, and so adds one wish to the spec: this member
-/// leads, or this member is gone. The planner works towards it by the rules that hold for every
-/// change, and the request ends when the wish is seen to be true. No list of steps is kept. So the
-/// operator may die at any point, and the request may be deleted at any point.
+/// A running operation adds one goal to the spec: the member with this ID is the leader, or is
+/// removed. The planner works towards it with its usual rules, and the operation succeeds when the
+/// goal is observed. No list of steps is stored, so the operator may crash and the operation may be
+/// deleted at any point.
 final class OperationRules {
 
-  /// So long a request waits for a cluster that is not fit for it: an election or a restart is over
-  /// by then.
+  /// How long an operation waits for an unhealthy cluster. An election or a restart takes less.
   private static final Duration WAIT_LIMIT = Duration.ofSeconds(30);
 
   /// By then a move of the leader has failed, with the wait before it.
@@ -129,8 +128,8 @@ final class OperationRules {
         : running(request, now.member(), now.memberId());
   }
 
-  /// It ends when the old member is cleared away, for the fate of its volume depends on the
-  /// request. The replacement of a healthy member gives way to the repair of another.
+  /// Succeeds only after the old member is cleaned up. Replacing a healthy member fails if another
+  /// member needs repair.
   private static Progress followReplacement(Situation s, OperationRequest request) {
     Progress now = request.progress();
     Optional<ListedMember> down = s.voters().stream().filter(voter -> isDownForLong(s, voter)).findFirst();

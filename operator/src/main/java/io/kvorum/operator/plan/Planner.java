@@ -8,23 +8,17 @@ import java.util.OptionalInt;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// Decides the next step for a cluster.
+/// Chooses the next step for a cluster. The first rule that returns a step wins.
 ///
-/// Before it is formed, a cluster looks for what an earlier one of its name left.
+/// 1. A cluster that is not bootstrapped deals with what a previous cluster of its name left.
+/// 2. `REPAIRS` need no quorum and often restore it. A repair that is blocked is skipped, so that
+///    it does not hold up the others.
+/// 3. `CHANGES` bootstrap the cluster, change its membership and restart members. All but the first
+///    need the member list and a quorum of healthy voters.
 ///
-/// Then come the repairs, which need no quorum and often restore it: the objects around the members
-/// are there, what was learned is written down, what has left is cleared away, the cluster sleeps
-/// or each member has its volume and its Pod. One that cannot be made is passed over, so that it
-/// stands in nobody's way.
-///
-/// Then come the changes, in the order of their urgency; the first that has something to say wins.
-/// The cluster is formed, once in its life. From there on the store's own list is needed, and a
-/// quorum of voters that are well: adoption, failed members replaced, members taken away, a learner
-/// brought to its promotion, a member added, Pods renewed.
-///
-/// Every step that changes the membership leaves a quorum of well voters behind, before and after,
-/// by this planner's own count; the store checks once more. It is removed before it is added, and
-/// added only while every voter is well: both of etcd's rules for reconfiguration accept that.
+/// A membership change is planned only if a quorum of healthy voters exists before and after it.
+/// The store checks that again. A failed member is removed before its replacement is added, and a
+/// member is added only while all voters are healthy, as etcd's reconfiguration checks require.
 public final class Planner {
 
   private static final List<Function<Situation, Stream<Step>>> REPAIRS =
@@ -65,7 +59,7 @@ public final class Planner {
             ? Optional.of(new Step.Done("spec.paused is true"))
             : AdoptionRules.begin(situation);
     if (instead.isPresent()) {
-      // Who asks is answered all the same.
+      // StoreOperations get a status even so.
       Optional<Step> answer =
           OperationRules.answer(situation)
               .filter(save -> isPossible(situation, save, objections))
@@ -125,8 +119,8 @@ public final class Planner {
     return Stream.concat(missing.stream(), retention(s));
   }
 
-  /// The deletion of a cluster whose volumes go with it waits for the operator, who reads the spec
-  /// then. Until then the cluster owns none of them.
+  /// A cluster whose volumes are deleted with it needs a finalizer, so that the operator can read
+  /// the policy at that time. Until then the volumes have no owner.
   private static Stream<Step> retention(Situation s) {
     boolean keeps = s.desired().retention().keepOnClusterDelete();
     ObservedState.Supports there = s.observed().supports();
@@ -145,10 +139,8 @@ public final class Planner {
     return steps.stream();
   }
 
-  /// A budget smaller than the quorum would let a drain stop the store; one that followed the
-  /// voters down while they leave would let it stop half of them. One or two voters can spare none:
-  /// a budget that says so would only hold up the drain for ever, and the node is lost all the
-  /// same.
+  /// The budget is the quorum of the current or the desired voters, whichever is larger. With one
+  /// or two voters it allows one eviction, because it would otherwise block the drain forever.
   private static Optional<Step> disruptionBudget(Situation s) {
     if (!s.listKnown() && s.clusterRecord().bootstrapped()) {
       return Optional.empty();
@@ -162,8 +154,8 @@ public final class Planner {
                 Step.Support.DISRUPTION_BUDGET, wanted, "set the minimum number of voters that must stay available during a drain"));
   }
 
-  /// Whether missing voters are about to come. A drain does not wait for those that can't, unless
-  /// two are left of more: they serve, and either one's eviction would end that.
+  /// Whether missing voters are about to join. A drain does not wait for those that cannot, unless
+  /// only two voters are left: evicting either would lose the quorum.
   private static boolean grows(Situation s) {
     return !s.clusterRecord().bootstrapped()
         || s.voters().size() == 2

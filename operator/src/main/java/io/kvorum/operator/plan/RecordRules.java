@@ -6,12 +6,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// What is written down about members, and what is done with what has no place any more.
+/// Keeps the [ClusterRecord] and the StoreMembers up to date, and cleans up after removed members.
 final class RecordRules {
 
   private RecordRules() {}
 
-  /// What was learned and is not written down yet.
+  /// Saves what was observed and is not recorded yet.
   static Stream<Step> remember(Situation s) {
     if (!s.clusterRecord().bootstrapped() && formed(s)) {
       String id = s.listKnown() ? s.observed().clusterId() : null;
@@ -84,7 +84,8 @@ final class RecordRules {
         diagnosis.why());
   }
 
-  /// Silent to the operator and not ready to Kubernetes: two witnesses.
+  /// A member is down only if the operator and the kubelet agree: it does not respond, and its Pod
+  /// is not ready.
   private static boolean isDown(ObservedMember member) {
     return !member.answers() && !member.isReady();
   }
@@ -114,7 +115,7 @@ final class RecordRules {
     return learned.reason().equals(old.reason()) ? "it is still down" : learned.reason();
   }
 
-  /// Members that left the list, records of members that were never announced, Pods without record.
+  /// Cleans up removed members, members that never joined, and Pods without a StoreMember.
   static Stream<Step> cleanUp(Situation s) {
     Stream<Step> members = s.observed().members().stream().flatMap(member -> cleanUp(s, member));
     return s.listKnown() ? Stream.concat(members, strays(s)) : members;
@@ -149,7 +150,7 @@ final class RecordRules {
   }
 
   private static boolean keepsVolume(Situation s, ObservedMember member) {
-    return (s.wasReplaced(member.name()) || s.isAskedToLeave(member.name()))
+    return s.wasReplaced(member.name())
         ? s.desired().retention().keepOnReplace()
         : s.desired().retention().keepOnScaleDown();
   }
@@ -189,7 +190,7 @@ final class RecordRules {
     return s.naming().isPeerUrlOf(name, listed.entry().peerUrl());
   }
 
-  /// A member of the list that bears a peer URL of this operator's, and whose record is gone.
+  /// Recreates the missing StoreMember of a listed member that has one of the operator's peer URLs.
   static Optional<Step> adopt(Situation s) {
     for (ListedMember listed : s.listedMembers()) {
       int serial = s.naming().serialOfPeerUrl(listed.entry().peerUrl()).orElse(0);

@@ -8,12 +8,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// What is mended without a change of the membership: it needs no quorum, and often restores it.
+/// Repairs Pods and volumes without changing the membership. This needs no quorum, and often
+/// restores it.
 final class RepairRules {
 
   private RepairRules() {}
 
-  /// With `replicas: 0` every Pod goes and every volume stays.
+  /// With `replicas: 0`, deletes every Pod and keeps every volume.
   static Stream<Step> hibernate(Situation s) {
     if (!s.hibernates()) {
       return Stream.empty();
@@ -32,7 +33,7 @@ final class RepairRules {
         : Stream.empty();
   }
 
-  /// What is mended by a Pod or a volume, member by member.
+  /// Creates, expands, relabels or restarts the volume and the Pod of each member.
   static Stream<Step> inPlace(Situation s) {
     return s.observed().members().stream()
         .filter(member -> belongs(s, member))
@@ -48,8 +49,8 @@ final class RepairRules {
     return announced && member.record().phase() != StoreMemberRecord.Phase.GONE;
   }
 
-  /// Growth comes before any question of health: a full volume is what makes members ill. A voter
-  /// had a volume: an empty one in its place would make it forget its votes.
+  /// Expands a volume regardless of health, because a full volume may be the cause. A voter never
+  /// gets a new volume, because it would forget its votes.
   private static Stream<Step> repairVolume(Situation s, ObservedMember member) {
     return switch (member.volume()) {
       case ReadResult.Unknown<VolumeState> _ -> Stream.empty();
@@ -128,8 +129,8 @@ final class RepairRules {
     return member.answers() && DataSafety.isHeld(member.pod());
   }
 
-  /// Who joins must name exactly the members that are there; who once joined is not asked again.
-  /// But one that was wiped learns that only from the others, and those it knows may all have left.
+  /// Whether the Pod's `--initial-cluster` is stale. A joining member must list exactly the current
+  /// members. A wiped member needs the list too, to learn from the others that it was wiped.
   private static boolean cannotJoin(Situation s, ListedMember listed, PodState.Present pod) {
     Set<String> peerUrls =
         s.listedMembers().stream().map(other -> other.entry().peerUrl()).collect(Collectors.toSet());
@@ -144,7 +145,7 @@ final class RepairRules {
     return Optional.of(DataSafety.withoutPod(member, pod, reason));
   }
 
-  /// The list it starts with is rendered anew for every Pod: an old one names members that left.
+  /// Builds `--initial-cluster` for each new Pod, because an old list may name removed members.
   static Step createPod(Situation s, ObservedMember member, Step.StartsAs startsAs, String reason) {
     ListedMember listed = s.listingOf(member);
     boolean votes =

@@ -2,7 +2,7 @@ package io.kvorum.operator.plan;
 
 import java.util.Locale;
 
-/// How the members of a plane talk.
+/// The scheme of a peer URL or client URL.
 public enum Scheme {
   HTTP,
   HTTPS;

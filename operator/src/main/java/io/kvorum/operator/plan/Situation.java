@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Desired and observed, joined: who sits in the store's list, who is well, who leads.
+/// The desired and the observed state together, with the queries that the rules share: which
+/// members are listed, which are healthy, and which is the leader.
 final class Situation {
 
   /// So long a learner's Pod waits for a second learner, which the store may refuse.
@@ -80,20 +81,20 @@ final class Situation {
     return listedMembers.stream().filter(listed -> listed.entry().learner()).toList();
   }
 
-  /// Whether every Pod shall go and every volume stay. Not while a volume would go with its Pod:
-  /// first its member moves to a new one.
+  /// Whether the cluster hibernates. It does not while deleting a Pod would delete its volume: that
+  /// member is replaced first.
   boolean hibernates() {
     return desired.replicas() == 0 && observed.members().stream().noneMatch(DataSafety::losesVolumeWithPod);
   }
 
-  /// How many members stay. With `replicas: 0` they are kept until they can sleep: an odd number,
-  /// so that one who joined to let another leave is seen to be one too many.
+  /// The target number of members. With `replicas: 0` it is the current number rounded down to an
+  /// odd one, so that a temporary extra member counts as surplus.
   int size() {
     return desired.replicas() > 0 ? desired.replicas() : (ownVoters().size() - 1) | 1;
   }
 
-  /// The voter that has to leave, if there is one: another takes its place before it goes. One that
-  /// serves from a deleted volume comes before one that a request names.
+  /// The voter that must be replaced, if any. One whose volume is being deleted comes before one
+  /// that a StoreOperation names.
   Optional<ListedMember> leaving() {
     return ownVoters().stream()
         .filter(listed -> listed.healthy() && listed.member() != null && DataSafety.losesVolumeWithPod(listed.member()))
@@ -168,13 +169,13 @@ final class Situation {
     return voters / 2 + 1;
   }
 
-  /// Whether a quorum of those who stay is well once the voter is gone.
+  /// Whether a quorum of the remaining voters is healthy after this voter is removed.
   boolean mayLose(ListedMember voter) {
     int healthyWithout = healthyVoters() - (voter.healthy() ? 1 : 0);
     return hasQuorum() && healthyWithout >= quorum(voters().size() - 1);
   }
 
-  /// The voter that leads, as the first voter that is well says.
+  /// The leader, according to the first healthy voter.
   Optional<ListedMember> leader() {
     return voters().stream()
         .filter(ListedMember::healthy)
@@ -187,7 +188,7 @@ final class Situation {
     return leader().filter(listed::equals).isPresent();
   }
 
-  /// Who takes over when the leader has to rest: the voter that is well and newest.
+  /// The target of a leadership transfer: the newest healthy follower.
   Optional<ListedMember> successorOf(ListedMember leader) {
     return voters().stream()
         .filter(listed -> listed.healthy() && !listed.equals(leader))
@@ -199,16 +200,10 @@ final class Situation {
   }
 
   FailureDetector failureDetector() {
-    return new FailureDetector(
-        desired,
-        observed.members().stream()
-            .filter(FailureDetector::provesTemplate)
-            .map(FailureDetector::template)
-            .distinct()
-            .toList());
+    return new FailureDetector(desired, observed.members());
   }
 
-  /// What is said of a voter that is not well.
+  /// Why the voter is unhealthy, and whether it may be replaced.
   MemberDiagnosis diagnose(ListedMember listed) {
     return listed.member() == null
         ? new MemberDiagnosis.NeverReplaced("it was not added by the operator and is not responding")
@@ -234,12 +229,12 @@ final class Situation {
     return !pod.template().equals(desired.templates().of(schemeOf(member)));
   }
 
-  /// Whether a Pod of an earlier template may make room: Kubernetes takes the present one.
+  /// Whether the Pod is outdated and Kubernetes accepts the current template.
   boolean renewable(ObservedMember member, PodState.Present pod) {
     return isOutdated(member, pod) && observed.refused().pod().isEmpty();
   }
 
-  /// Why the step cannot be taken now, in the words of whom it would fail with.
+  /// Why the step is blocked; empty if it is not.
   Optional<String> objection(Step step) {
     return DataSafety.objection(this, step)
         .or(() -> Optional.ofNullable(observed.refused().steps().get(step)));
@@ -266,12 +261,6 @@ final class Situation {
 
   @Nullable ObservedMember member(String name) {
     return observed.members().stream().filter(m -> m.name().equals(name)).findFirst().orElse(null);
-  }
-
-  /// Whether a request asks to replace the member, which may have left already.
-  boolean isAskedToLeave(String name) {
-    return observed.requests().stream()
-        .anyMatch(r -> r.type() == OperationRequest.Type.REPLACE_MEMBER && r.member().equals(name));
   }
 
   /// Whether the latest replacement was, or is, that of this member.
@@ -318,13 +307,14 @@ final class Situation {
         && claim.bytes() > newVolumeBytes();
   }
 
-  /// The latches of a cluster that is formed. Its name may have had another status before: then
-  /// serials were given that this one does not know of.
+  /// The record of a bootstrapped cluster. If the status was lost, it also skips the serials that
+  /// are already in use.
   ClusterRecord formed(@Nullable String id) {
     return clusterRecord().formed(id).allocate(nextSerial() - 1);
   }
 
-  /// The serial after all that were ever given, wherever one may still be written.
+  /// The next serial, above all that appear in the status, the members, the member list or
+  /// leftovers.
   int nextSerial() {
     int highest = Math.max(clusterRecord().lastSerial(), observed.leftovers().highestSerial());
     for (ObservedMember member : observed.members()) {

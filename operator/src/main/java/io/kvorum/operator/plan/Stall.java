@@ -5,11 +5,11 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// A state that no step of the planner ends: a person has to act.
+/// A problem that the planner cannot fix, so the user has to act.
 ///
-/// @param reason one word for it
-/// @param why what is wrong, and what would end it
-/// @param member whom it is about; empty if it is about the cluster
+/// @param reason the reason of the `Stalled` condition
+/// @param why what is wrong and how to fix it
+/// @param member the affected member; empty if it is the whole cluster
 public record Stall(String reason, String why, Optional<ObservedMember> member) {
 
   /// The worst one, if the cluster is in any.

@@ -3,7 +3,7 @@ package io.kvorum.operator.plan;
 import java.util.List;
 import java.util.Optional;
 
-/// The one thing to do now: at most one write, to Kubernetes or to the store, and why.
+/// The planner's decision: at most one write to Kubernetes or to the store, with its reason.
 public sealed interface Step {
 
   String reason();
@@ -23,13 +23,13 @@ public sealed interface Step {
     };
   }
 
-  /// The member whose copy of the data goes with this step; empty for a step that takes none.
+  /// The member whose copy of the data this step deletes, if any.
   default Optional<String> copyTaken() {
     return Optional.empty();
   }
 
-  /// Whether it is taken only while the cluster's status is the one that it was decided on: a late
-  /// step could take the last copy, count on a successor that is gone, or bring an old name back.
+  /// Whether the cluster's status must be unchanged since the decision. A late step could delete
+  /// the last copy, rely on a replacement that is gone, or reuse an old name.
   default boolean mustBeFresh() {
     return copyTaken().isPresent()
         || this instanceof RemoveMember
@@ -37,13 +37,13 @@ public sealed interface Step {
         || this instanceof CreateVolume;
   }
 
-  /// An object around the members.
+  /// A supporting object of the cluster.
   enum Support {
     PEER_SERVICE,
     CLIENT_SERVICE,
     DISRUPTION_BUDGET,
     BOOTSTRAP_STATE,
-    /// The finalizer by which the operator has the last word on the volumes.
+    /// The finalizer that lets the operator apply the volume retention policy.
     DELETION_WAITS,
     /// Owners and labels of the volumes.
     VOLUMES_MARKED

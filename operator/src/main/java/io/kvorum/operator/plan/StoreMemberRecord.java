@@ -5,11 +5,11 @@ import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// What the operator must remember of a member.
+/// The operator's persistent state for a member. It is stored in the StoreMember's status.
 ///
-/// Invariants: `memberId` and `volumeUid`, once set, never change: a list without that ID means the
-/// member was removed, another volume means its data is gone. `peerUrl` is what the store's list
-/// last said, for the times when nobody answers.
+/// Invariant: `memberId` and `volumeUid` never change once set. A member list without that ID means
+/// that the member was removed, and a different volume means that its data is gone. `peerUrl` is
+/// the last value from the member list, for use while no member responds.
 public record StoreMemberRecord(
     Phase phase,
     String peerUrl,
@@ -30,16 +30,16 @@ public record StoreMemberRecord(
         .map(id -> new MemberListEntry(id, name, peerUrl, learner, new MemberHealth.Silent("it was not asked")));
   }
 
-  /// A time in which a member was down at every look, and the looks followed each other closely.
-  /// Nobody knows what happened while nobody looked, so after a pause it begins anew.
+  /// A period in which every observation found the member down. It restarts after a gap between
+  /// observations, because the member may have been up during the gap.
   public record Outage(Instant since, Instant seen) {
 
-    /// The longest pause between two looks; another operator takes over in less.
+    /// The longest gap between two observations. A failover of the operator takes less.
     static final Duration LONGEST_PAUSE = Duration.ofMinutes(2);
 
     private static final Duration NOTED_EVERY = Duration.ofMinutes(1);
 
-    /// The outage by one more look at which the member is down. It changes every minute only.
+    /// Extends the outage by one observation. The result changes only once a minute.
     static Outage goesOn(@Nullable Outage before, Instant now) {
       if (before == null
           || now.isBefore(before.seen)
@@ -50,9 +50,9 @@ public record StoreMemberRecord(
     }
   }
 
-  /// Where the member stands in its life.
+  /// The member's lifecycle phase.
   public enum Phase {
-    /// Announced here, not yet to the store.
+    /// It has a StoreMember but is not in the member list yet.
     JOINING("Joining"),
     LEARNER("Learner"),
     VOTER("Voter"),

@@ -5,18 +5,18 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Brings running members to the wanted template and the wanted scheme of their peer URL: one at a
-/// time, the leader last, each well again before the next.
+/// Rolling updates of the Pod template and the peer URL scheme: one member at a time, the leader
+/// last, and each healthy again before the next.
 ///
-/// All have the files for TLS before the URL of any says https, for then the others dial it so.
-/// With the files a member listens for both schemes, so the change of its URL cuts nobody off.
+/// All members get their TLS files before any peer URL changes to https. With the files a member
+/// listens on both schemes, so changing its URL disconnects no one.
 final class UpdateRules {
 
   private UpdateRules() {}
 
-  /// A member that Kubernetes has no room for holds up no update of those that run. It is removed
-  /// first, or it would take the room of a voter that restarts. With fewer than three voters a
-  /// restart would stop the store, so the update waits all the same.
+  /// Lets a rolling update proceed when a new member has no capacity. That member is removed first,
+  /// or it would take the capacity of a restarting voter. With fewer than three voters the update
+  /// waits, because a restart would lose the quorum.
   static Optional<Step> renewBeforeGrowth(Situation s) {
     List<ListedMember> learners = s.learners().stream().filter(listed -> listed.member() != null).toList();
     boolean noRoom =
@@ -75,7 +75,7 @@ final class UpdateRules {
         .toList();
   }
 
-  /// The member whose renewal is under way is well again before another one's begins.
+  /// The member whose renewal is under way is healthy again before another one's begins.
   private static boolean waitsForOther(Situation s, boolean renewsOne) {
     return renewsOne && s.voters().stream().anyMatch(listed -> !listed.healthy() && !outdated(s, listed));
   }

@@ -6,7 +6,7 @@ public sealed interface VolumeState {
   /// There is no claim; this was confirmed by the API server, not by a cache.
   record Absent() implements VolumeState {}
 
-  /// There is a claim of that name, and it is somebody else's.
+  /// There is a claim of that name, and it is someone else's.
   record Foreign() implements VolumeState {}
 
   /// There is a claim. `lost`: the volume behind it is gone. `bytes` is what it asks for,

@@ -1,5 +1,13 @@
-/// Decides what to do about a cluster: from what is desired and what was observed to one step with
-/// its reason. Pure: no clock, no network, no Kubernetes.
+/// The planner: a pure function from [DesiredState] and [ObservedState] to the next [Step]. It uses
+/// no clock, network or Kubernetes client.
+///
+/// - [Planner] lists the rules in order of priority. Start there.
+/// - [FailureDetector] decides whether a member has failed, and [MembershipRules] when to replace
+///   it.
+/// - [DataSafety] vetoes every step that could lose data.
+/// - [Forecast] runs the planner against a model, for `kubectl kvorum plan`.
+///
+/// The golden files in `src/test/resources/plan` are the specification.
 @NullMarked
 package io.kvorum.operator.plan;
 

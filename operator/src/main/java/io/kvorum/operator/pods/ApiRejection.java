@@ -5,9 +5,8 @@ import java.net.HttpURLConnection;
 import java.util.Optional;
 import java.util.Set;
 
-/// What Kubernetes says when it judges an object and does not take it: a quota, a policy, a field
-/// it does not know, a missing right, an admission webhook that is down. It would say the same
-/// again.
+/// Recognizes API errors that a retry would not fix: a quota, a policy, an unknown field, a missing
+/// permission, or an admission webhook that is down.
 public final class ApiRejection {
 
   private static final int TOO_MANY_REQUESTS = 429;
@@ -25,7 +24,7 @@ public final class ApiRejection {
 
   private ApiRejection() {}
 
-  /// Its words; empty when it did not judge.
+  /// The message of the rejection; empty if the error is transient.
   public static Optional<String> words(KubernetesClientException e) {
     return e.getCode() < HttpURLConnection.HTTP_BAD_REQUEST || NO_JUDGEMENT.contains(e.getCode())
         ? Optional.empty()

@@ -28,7 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/// The objects around the members' Pods.
+/// Builds a cluster's Services, ConfigMap, PodDisruptionBudget, volume claims and StoreMembers.
 public final class ClusterObjects {
 
   private ClusterObjects() {}
@@ -111,9 +111,8 @@ public final class ClusterObjects {
         .build();
   }
 
-  /// An integer, for a percentage follows the members down; over voters only, for a learner
-  /// protects nothing; a Pod that is not ready may always be evicted, for it protects nothing
-  /// either.
+  /// `minAvailable` is an integer, because a percentage would shrink with the members. Only voters
+  /// count. A Pod that is not ready may always be evicted.
   public static PodDisruptionBudget disruptionBudget(ClusterSettings settings, int minAvailable) {
     return new PodDisruptionBudgetBuilder()
         .withMetadata(metadata(settings, settings.naming().cluster()).build())

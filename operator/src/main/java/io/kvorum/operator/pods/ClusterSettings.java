@@ -35,7 +35,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A cluster's spec with every default filled in: the only place that knows the defaults.
+/// A cluster's spec with all defaults applied. The operator reads the spec through this class.
 public final class ClusterSettings {
 
   static final String DEFAULT_SIZE = "8Gi";
@@ -158,7 +158,7 @@ public final class ClusterSettings {
     return openShift;
   }
 
-  /// The same, with what the operator's owner has decided for all clusters.
+  /// The same, with what the operator's administrator has decided for all clusters.
   public ClusterSettings under(PodPolicy decided) {
     return new ClusterSettings(naming, uid, spec, tlsDefaults, trust, openShift, decided);
   }
@@ -184,7 +184,8 @@ public final class ClusterSettings {
         naming, uid, pod.spec(), tlsDefaults, pod.trust(), openShift, policy.withoutLimits());
   }
 
-  /// The part of the spec that shapes Pods, with this in place of `spec.tls`.
+  /// The fields of the spec that affect Pods, with `tls` in place of `spec.tls`. Editing one of
+  /// them restarts the members.
   StoreClusterSpec specOfPods(@Nullable TlsSpec tls) {
     return new StoreClusterSpec(
         null,

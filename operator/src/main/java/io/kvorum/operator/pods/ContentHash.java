@@ -11,8 +11,8 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/// A short text that tells whether two objects were meant to be the same. It is taken from what the
-/// operator wrote, never from what the API server made of it.
+/// A short hash that tells whether two objects are meant to be equal. It is computed from what the
+/// operator writes, never from what the API server returns.
 final class ContentHash {
 
   private static final int HASH_BYTES = 6;

@@ -8,7 +8,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The labels and annotations by which the operator knows its own.
+/// The labels and annotations that identify a cluster's objects.
 public final class Labels {
 
   public static final String CLUSTER = "kvorum.io/cluster";

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/// Who speaks with a member. Each plane has its own certificates, so that no client passes for a
-/// member.
+/// Peer traffic or client traffic. Each has its own certificates, so that a client cannot
+/// impersonate a member.
 public enum Plane {
   PEER,
   CLIENT;

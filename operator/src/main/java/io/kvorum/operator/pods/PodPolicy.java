@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/// What the operator's owner has decided for the Pods of all clusters.
+/// The defaults and limits that the operator's flags set for the Pods of all clusters.
 ///
 /// @param storeRepository the image of members whose spec names none
 /// @param allowedImages images, repositories, or prefixes that end in `/*`; empty allows any

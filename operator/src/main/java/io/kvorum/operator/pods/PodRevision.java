@@ -46,9 +46,9 @@ public final class PodRevision {
 
   private PodRevision() {}
 
-  /// The template a Pod counts as. It is the present one while what the spec says of Pods is the
-  /// same, though this operator would make the Pod otherwise than the one that made it: a changed
-  /// default alone restarts nobody.
+  /// The template hash that a Pod counts as having. It is the current one while the Pod's part of
+  /// the spec is unchanged, even if this operator version would build the Pod differently. So a
+  /// changed default restarts no member.
   public static String identity(ClusterSettings settings, Pod pod) {
     Map<String, String> annotations =
         Objects.requireNonNullElse(pod.getMetadata().getAnnotations(), Map.<String, String>of());

@@ -88,8 +88,8 @@ public final class PodTemplate {
     return pod;
   }
 
-  /// Why `spec.podTemplate.spec` can't be used, or the operator's owner does not allow the Pod;
-  /// empty if all is well. No Pod is made of such settings.
+  /// Why `spec.podTemplate.spec` can't be used, or the operator's administrator does not allow the Pod;
+  /// empty if all is healthy. No Pod is made of such settings.
   public static String fault(ClusterSettings settings) {
     PodPolicy policy = settings.policy();
     JsonNode patch = settings.podTemplate().spec();

@@ -1,4 +1,4 @@
-/// What the objects of a cluster look like: pure functions from its spec to Kubernetes objects.
+/// Builds a cluster's Kubernetes objects from its spec, as pure functions.
 @NullMarked
 package io.kvorum.operator.pods;
 

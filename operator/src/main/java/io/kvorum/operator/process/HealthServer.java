@@ -9,8 +9,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 
-/// Answers the kubelet: `/livez` while the caches follow, `/readyz` once the operator runs. Answers
-/// Prometheus at `/metrics`.
+/// Serves `/livez` (the informers are healthy), `/readyz` (the operator has started) and
+/// `/metrics`.
 public final class HealthServer implements AutoCloseable {
 
   private static final int BACKLOG = 16;

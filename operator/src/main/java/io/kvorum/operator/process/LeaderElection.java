@@ -12,10 +12,11 @@ import java.util.concurrent.ExecutorService;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The Lease by which one of several operators acts at a time.
+/// Leader election among operator replicas, through a Lease.
 ///
-/// An operator that loses it ends at once. One that is stopped gives it up, so that the next need
-/// not wait for it to expire. It does so only when its passes have ended: else two would act.
+/// An operator that loses the Lease exits immediately. One that is stopped releases it, so that the
+/// next leader need not wait for it to expire. It does so only after its reconciliations have
+/// finished, or two operators would be active.
 public final class LeaderElection {
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderElection.class);

@@ -16,7 +16,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/// What the operator is started with: its flags, or the variables behind them.
+/// The operator's command-line flags and their environment variables.
 @Command(
     name = "kvorum operator",
     description = "The Kvorum operator creates, scales, repairs and upgrades StoreClusters.",
@@ -188,7 +188,7 @@ public final class OperatorOptions {
         "POD_NAME", environment.getOrDefault("HOSTNAME", "kvorum-operator"));
   }
 
-  /// Empty for every address.
+  /// Empty forevery address.
   String healthHost() {
     return healthAddress.substring(0, Math.max(0, healthAddress.lastIndexOf(':')));
   }

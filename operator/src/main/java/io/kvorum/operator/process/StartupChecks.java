@@ -22,8 +22,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// What the operator can't start without: a Kubernetes that answers, its CRDs, and the rights to
-/// watch, to lead and to write a status. Any other right that it lacks shows in that status.
+/// Checks that the Kubernetes API is reachable, the CRDs are installed, and the operator may watch,
+/// hold the Lease and write a status. Other missing permissions are reported in a cluster's status.
 public final class StartupChecks {
 
   /// Something is missing. The message is one line that says what, and what to do.

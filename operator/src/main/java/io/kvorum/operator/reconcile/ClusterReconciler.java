@@ -55,9 +55,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One pass over a cluster: look, decide, do one thing, report.
+/// Reconciles one StoreCluster: observe, plan, perform one step, update the status.
 ///
-/// It also sees clusters that are being deleted, and puts and takes their finalizer itself.
+/// It is also called for clusters that are being deleted, and manages their finalizer itself.
 @ControllerConfiguration(
     name = "storecluster",
     fieldManager = StepExecutor.FIELD_MANAGER,
@@ -69,7 +69,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   /// After a write there is more to do.
   private static final Duration AFTER_A_WRITE = Duration.ofMillis(1);
 
-  /// What is waited for is seen soon after it comes.
+  /// The polling interval while the planner waits.
   private static final Duration WHILE_WAITING = Duration.ofMillis(500);
 
   /// A member on a node that has its image is up within seconds, and sends no event then.
@@ -80,10 +80,11 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   /// The store refuses changes for some seconds after others, by design.
   private static final Duration AFTER_A_REFUSAL = Duration.ofSeconds(1);
 
-  /// A member that hangs sends no event: this finds it.
+  /// A hung member causes no Kubernetes event, so a stable cluster is polled too.
   private static final Duration AT_REST = Duration.ofSeconds(5);
 
-  /// So many passes may fail in a row before the status tells: an API server has bad moments.
+  /// The number of consecutive failures before the status reports them. Brief API errors are
+  /// normal.
   private static final int QUIET_FAILURES = 3;
 
   /// What the reconciler needs to know of the operator's flags and permissions.
@@ -102,7 +103,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   private final EventRecorder events;
   private final OperatorMetrics metrics;
 
-  /// What was written last, for the time until the watch shows it.
+  /// The last status written for each cluster, until the informer catches up.
   private final Map<ResourceID, StoreCluster> written = new ConcurrentHashMap<>();
 
   private final Map<ResourceID, String> logged = new ConcurrentHashMap<>();
@@ -193,7 +194,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
             isStarting(view.observed(), step) ? WHILE_STARTING : pause(step, outcome, saved));
   }
 
-  /// A pass that fails again and again leaves no status that looks as if it were fresh.
+  /// Marks the status as stale when reconciliation keeps failing.
   @Override
   public ErrorStatusUpdateControl<StoreCluster> updateErrorStatus(
       StoreCluster cached, Context<StoreCluster> context, Exception cause) {
@@ -209,7 +210,8 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
     return ErrorStatusUpdateControl.defaultErrorProcessing();
   }
 
-  /// While the wanted Pod would fail, one that is needed is made as the last that was accepted.
+  /// While the spec would produce an invalid Pod, a missing Pod is created from the last accepted
+  /// settings.
   private static ClusterSettings settingsFor(
       Step step, ClusterSettings wanted, ClusterView view, @Nullable StoreClusterStatus status) {
     String accepted = status == null ? null : status.acceptedPod();
@@ -217,7 +219,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
     return fails && accepted != null ? wanted.ofPodText(accepted) : wanted;
   }
 
-  /// What people and programs act on.
+  /// The parts of the status that users and tools act on.
   private static List<?> essentials(StoreClusterStatus status) {
     return Arrays.asList(
         status.observedGeneration(),
@@ -283,8 +285,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
     return Long.parseLong(cluster.getMetadata().getResourceVersion());
   }
 
-  /// Conditioned on the version the step was decided on: who decided on an older one writes
-  /// nothing.
+  /// Uses optimistic locking, so a decision that was based on a stale version writes nothing.
   private boolean save(ResourceID id, StoreCluster cluster, StoreClusterStatus status) {
     var changed = new StoreCluster();
     changed.setMetadata(cluster.getMetadata());
@@ -318,7 +319,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
     };
   }
 
-  /// One line for each step; a wait is told once.
+  /// Logs one line per step. A repeated wait is logged once.
   private void log(ResourceID id, Step step, StepOutcome outcome) {
     String text = step.getClass().getSimpleName() + ": " + step.reason();
     String result =

@@ -27,8 +27,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// The caches of everything that belongs to clusters, and of the nodes. An event about an object
-/// wakes the cluster its label names.
+/// The informer caches for the clusters' objects and for Nodes. A change to an object triggers a
+/// reconciliation of the cluster named in its label.
 public final class Informers implements ObjectCache, RecentWrites {
 
   /// What is watched in each namespace. The first is the controller's own.
@@ -86,7 +86,7 @@ public final class Informers implements ObjectCache, RecentWrites {
         : Set.of(new ResourceID(cluster, object.getMetadata().getNamespace()));
   }
 
-  /// Also those without labels: by the records everything else is found again that lost its own.
+  /// Includes StoreMembers without labels, because they lead to the other objects that lost theirs.
   private static InformerEventSource<StoreMember, StoreCluster> allRecords(
       EventSourceContext<StoreCluster> context) {
     return new InformerEventSource<>(
@@ -109,7 +109,7 @@ public final class Informers implements ObjectCache, RecentWrites {
         context);
   }
 
-  /// Nodes wake nobody: their heartbeats would. Each pass looks at them.
+  /// Node changes trigger no reconciliation, because heartbeats would do so constantly.
   private static InformerEventSource<Node, StoreCluster> nodes(
       EventSourceContext<StoreCluster> context) {
     return new InformerEventSource<>(

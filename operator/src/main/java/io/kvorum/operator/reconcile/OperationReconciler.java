@@ -14,8 +14,8 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 
-/// Does for a StoreOperation what no pass over a cluster can: it fails one whose cluster does not
-/// exist, and deletes one whose time to live is over. The planner carries operations out.
+/// Fails a StoreOperation whose cluster does not exist, and deletes one whose TTL has expired. The
+/// planner runs the operations themselves.
 @ControllerConfiguration(
     name = "storeoperation",
     fieldManager = StepExecutor.FIELD_MANAGER,

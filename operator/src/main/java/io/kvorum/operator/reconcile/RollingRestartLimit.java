@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The clusters whose members are being renewed: only so many at a time, so that what is wrong with
-/// a new version shows before all have it. Repairs do not ask.
+/// Limits how many clusters are in a rolling restart at once, so that a bad version shows up before
+/// it reaches all of them. Repairs are not limited.
 final class RollingRestartLimit {
 
   private final int most;
@@ -24,7 +24,7 @@ final class RollingRestartLimit {
     this.most = most;
   }
 
-  /// Counts what the operator before this one began, at the first call.
+  /// On the first call, counts the rolling restarts that the previous operator started.
   synchronized void takeOver(Supplier<Stream<StoreCluster>> clusters) {
     if (!takenOver) {
       takenOver = true;
@@ -35,7 +35,7 @@ final class RollingRestartLimit {
     }
   }
 
-  /// The step, or a wait if it would begin one too many. A paused cluster holds up nobody.
+  /// Returns the step, or a wait if it would exceed the limit. A paused cluster does not count.
   synchronized Step admit(ResourceID cluster, ClusterRecord clusterRecord, Step step) {
     boolean goesOn = isRenewal(clusterRecord.operation()) && !(step instanceof Step.Done);
     boolean begins =

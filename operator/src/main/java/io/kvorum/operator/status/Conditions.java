@@ -160,7 +160,7 @@ final class Conditions {
             step instanceof Step.Done ? notReady().orElseThrow().message() : cluster.doing());
   }
 
-  /// True when somebody has to mend something.
+  /// True when somebody has to fix something.
   private Condition stalled() {
     return stall()
         .map(trouble -> is("Stalled", trouble.reason(), trouble.message()))

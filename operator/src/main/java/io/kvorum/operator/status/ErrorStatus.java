@@ -13,8 +13,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
 
-/// The status of a cluster whose passes end in an exception: what was seen last, and that it is
-/// old.
+/// The status of a cluster whose reconciliation keeps throwing: the last known status, marked as
+/// stale.
 public final class ErrorStatus {
 
   private static final ObjectMapper JSON = new ObjectMapper();

@@ -116,7 +116,8 @@ final class MemberProblems {
         && (cluster.listKnown() || observed.members().stream().allMatch(ObservedMember::answers));
   }
 
-  /// A member that sleeps is down, and one that wakes or is renewed for a moment: no trouble.
+  /// Whether the member is down on purpose: hibernated, starting for the first time, or being
+  /// updated.
   private boolean isPlanned(ObservedMember member) {
     ClusterRecord.Operation operation = cluster.clusterRecord().operation();
     boolean renewed =
@@ -133,8 +134,8 @@ final class MemberProblems {
     return settings.replicas() == 0 || (onItsWay && !hasFailed(member));
   }
 
-  /// One that takes its time to start is no trouble yet. One that is not announced to the store
-  /// cannot run, unless the cluster is to be formed with it.
+  /// A slow start is not a problem yet. A member that is not in the member list cannot run, unless
+  /// it bootstraps the cluster.
   private boolean cannotStart(ObservedMember member) {
     boolean mayRun = member.seed() || member.record().memberId() != null;
     return !member.answers() && ((hasFailed(member) && mayRun) || isLate(member));

@@ -50,7 +50,7 @@ final class StallDetector {
   /// No start, election or growth of a volume takes so long.
   private static final Duration PROGRESS_LIMIT = Duration.ofMinutes(5);
 
-  /// Troubles that no waiting mends.
+  /// Reasons that waiting does not fix.
   private static final Set<String> STALLING =
       Set.of(
           "Unschedulable", "ImagePull", "Configuration", "OutOfMemory", "Sidecar", "CannotStart");
@@ -78,7 +78,7 @@ final class StallDetector {
         .or(() -> volumeGrows().filter(_ -> hasLasted("Ready", "True")));
   }
 
-  /// What Kubernetes does not take.
+  /// A certificate problem, or a Pod or write that Kubernetes rejects.
   Optional<Problem> refusal() {
     if (!cluster.view().encryption().fault().isEmpty()) {
       return Optional.of(new Problem("Certificates", cluster.view().encryption().fault()));
@@ -107,7 +107,8 @@ final class StallDetector {
         : Optional.empty();
   }
 
-  /// A member of Kvorum that finds its own data wrong ends, and its alarm stops nobody else.
+  /// A Kvorum member that detects its own corruption exits, and its alarm does not block the
+  /// others.
   Optional<Problem> writesRefused() {
     boolean corrupt =
         cluster.alarms().stream().anyMatch(alarm -> alarm.contains("CORRUPT"))
@@ -149,7 +150,7 @@ final class StallDetector {
         found.reason(), found.member().map(m -> members.message(m, found.why())).orElse(found.why()));
   }
 
-  /// Whatever the cause is: the operator has tried for long enough.
+  /// Reports a cluster that has had no quorum for too long, whatever the cause.
   private Optional<Problem> longWithoutQuorum() {
     String reason = "NoProgress";
     Condition stalled = cluster.before("Stalled");

@@ -1,4 +1,5 @@
-/// What a cluster's status says: a pure function of what was seen and what is being done.
+/// Computes a StoreCluster's status as a pure function of the observed state and the current step.
+/// [StatusBuilder] is the entry point.
 @NullMarked
 package io.kvorum.operator.status;
 

@@ -42,10 +42,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import javax.net.ssl.SSLException;
 
-/// Calls to members, each pinned to one of them and bounded by a deadline.
+/// Calls the etcd API of individual members, each call with a deadline.
 ///
-/// One connection is kept for each member that answers. After a call without an answer it is
-/// dropped, so that the next call dials anew and does not inherit a back-off.
+/// It keeps one connection per member. A connection that fails is closed, so that the next call
+/// reconnects without inheriting a backoff.
 public final class AdminClient implements AutoCloseable {
 
   /// Long enough for a busy member, short enough for a pass over a cluster.
@@ -214,13 +214,8 @@ public final class AdminClient implements AutoCloseable {
     try {
       return call.apply(channel(endpoint));
     } catch (StatusRuntimeException e) {
-      boolean answered =
-          switch (e.getStatus().getCode()) {
-            case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, UNKNOWN, INTERNAL -> false;
-            default -> true;
-          };
       dropIfBroken(endpoint, e.getStatus());
-      throw new StoreException(operation, endpoint, why(e.getStatus()), answered);
+      throw new StoreException(operation, endpoint, why(e.getStatus()));
     }
   }
 
@@ -269,7 +264,7 @@ public final class AdminClient implements AutoCloseable {
 
   private static StoreException unusable(MemberEndpoint endpoint, MemberEndpoint.Certificates tls, String why) {
     return new StoreException(
-        "TLS", endpoint, "Secret %s cannot be used: %s".formatted(tls.secret(), why), true);
+        "TLS", endpoint, "Secret %s cannot be used: %s".formatted(tls.secret(), why));
   }
 
   private void dropIfBroken(MemberEndpoint endpoint, Status status) {

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Where one member answers, and how. `host` is the name its certificate bears; the address is what
-/// is dialled, so that a name that does not resolve yet makes nobody look dead.
+/// How to connect to one member. `host` is the name in its certificate. The operator connects to
+/// the IP address, so that a slow DNS update does not make a member look dead.
 public record MemberEndpoint(String address, int port, String host, @Nullable Certificates tls) {
 
   /// What the Secret of a plane holds, by its keys.

@@ -2,6 +2,6 @@ package io.kvorum.operator.store;
 
 import java.util.List;
 
-/// An entry of the store's member list.
+/// A member in the store's response to MemberList.
 public record MemberReply(
     String id, String name, List<String> peerUrls, List<String> clientUrls, boolean learner) {}

@@ -2,8 +2,8 @@ package io.kvorum.operator.store;
 
 import java.util.List;
 
-/// What a member says of itself. IDs are hex; `leader` is empty when it sees none. `featureLevel`
-/// is 0 with upstream etcd.
+/// A member's response to Status. IDs are hexadecimal. `leader` is empty if it has no leader, and
+/// `featureLevel` is 0 for upstream etcd.
 public record StatusReply(
     String clusterId,
     String memberId,

@@ -1,4 +1,4 @@
-/// Talks to members in etcd's protocol: what a member says of itself, the member list, its changes.
+/// The etcd API client for member status, the member list and membership changes.
 @NullMarked
 package io.kvorum.operator.store;
 

@@ -22,8 +22,8 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps the Secrets that the members of one cluster mount. What is wrong with a source never
-/// reaches them: they keep what they have.
+/// Maintains the Secrets that one cluster's members mount. An invalid source is never copied, so
+/// the members keep their current certificates.
 public final class CertificateBundles {
 
   /// Passes follow each other within milliseconds, and Secrets are in no cache.
@@ -118,7 +118,7 @@ public final class CertificateBundles {
       }
     }
 
-    /// The operator's owner may have left out rights to Secrets and Certificates on purpose.
+    /// The operator's administrator may have left out rights to Secrets and Certificates on purpose.
     private String withAdvice(String refusal) {
       return refusal.matches(".* cannot \\w+ resource .*")
           ? refusal

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 
-/// Judges certificates before a member has to live with them.
+/// Validates certificates before they are given to members.
 final class CertificateCheck {
 
   private static final String KEY_TYPE = "UNKNOWN";

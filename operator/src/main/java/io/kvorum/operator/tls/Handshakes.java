@@ -20,7 +20,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
-/// Finds out by a TLS handshake with each member whom it trusts and what it shows.
+/// Uses TLS handshakes to find out which CAs each member trusts and which certificate it presents.
 record Handshakes(Plane plane, List<Pod> pods) implements Rotation.Evidence {
 
   private static final int TIMEOUT_MILLIS = 2_000;

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.UUID;
 import javax.security.auth.x500.X500Principal;
 
-/// The operator's own certificate authority for one plane of a cluster. It and its certificates are
-/// renewed after two thirds of their time.
+/// The operator's certificate authority for one plane of a cluster. The CA and its certificates are
+/// renewed after two thirds of their lifetime.
 record OperatorCa(Certificates own, Instant now) {
 
   private static final Duration AUTHORITY_LIFE = Duration.ofDays(3_650);

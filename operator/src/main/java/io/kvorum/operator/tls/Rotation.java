@@ -7,10 +7,9 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// The way of a bundle to the certificates of its source, one write at a time: members trust both
-/// authorities, then they get the new certificate, then the old authority goes. A kubelet may take
-/// minutes to bring a write to the members, so each step waits for evidence that the one before has
-/// arrived.
+/// The next step of a certificate rotation: first members trust both CAs, then they get the new
+/// certificate, then the old CA is removed. A kubelet may take minutes to deliver a Secret, so each
+/// step waits for proof that the previous one has arrived.
 ///
 /// @param bundle what the bundle shall hold now
 /// @param waiting what is waited for then; empty when the bundle equals its source

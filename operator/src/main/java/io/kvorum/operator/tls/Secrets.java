@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The Secrets with a cluster's certificates, for one pass.
+/// Reads and writes a cluster's TLS Secrets during one reconciliation.
 public final class Secrets {
 
   private final KubernetesClient client;

@@ -11,13 +11,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// How the certificates of a cluster stand.
+/// The state of a cluster's certificates.
 ///
-/// @param fault what somebody has to mend, with the object's name; empty if nothing
-/// @param waiting what a change of certificates waits for; empty if none is under way
+/// @param fault what the user has to fix, with the object's name; empty if nothing
+/// @param waiting what a rotation is waiting for; empty if none is in progress
 /// @param usable whether every plane has a bundle that a new Pod can mount
-/// @param authorities the text of those in the bundles
-/// @param expiries when the bundle of each plane expires, or has expired
+/// @param authorities the CA certificates in the bundles, as PEM
+/// @param expiries when the bundle of each plane expires
 public record TlsState(
     String fault,
     String waiting,

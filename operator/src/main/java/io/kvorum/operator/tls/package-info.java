@@ -1,5 +1,4 @@
-/// Brings certificates from their source to the members, so that members trust each other all
-/// along.
+/// Issues and rotates the members' certificates without breaking trust between members.
 @NullMarked
 package io.kvorum.operator.tls;
 

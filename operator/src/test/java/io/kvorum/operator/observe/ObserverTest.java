@@ -39,7 +39,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Whose objects the observer takes for whose, and what it makes of a look that fails.
+/// Which objects the observer assigns to a cluster, and how it handles failed reads.
 @EnableKubernetesMockClient(https = false)
 final class ObserverTest {
 

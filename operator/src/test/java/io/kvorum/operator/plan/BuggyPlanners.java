@@ -7,7 +7,7 @@ import java.util.OptionalInt;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Planners that overlook one thing each.
+/// Planners with one planted bug each.
 final class BuggyPlanners {
 
   private BuggyPlanners() {}

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// A Kubernetes and a store in one thread under one clock, in which steps have their effects.
 ///
 /// Invariants, checked at each effect: one cluster for life; no name announced twice; a membership
-/// change leaves a quorum of well voters where there was one; a Pod is taken from a well voter only
+/// change leaves a quorum of healthy voters where there was one; a Pod is taken from a healthy voter only
 /// while the others are a quorum; a volume is deleted only after its member has left the voters;
 /// where a quorum of the copies of the data exists, one exists after any step.
 final class ClusterSimulation {
@@ -154,7 +154,7 @@ final class ClusterSimulation {
         && kubernetes.deletionWaits != desired.retention().keepOnClusterDelete();
   }
 
-  /// The StoreCluster is deleted and applied again, which begins to count anew.
+  /// The StoreCluster is deleted and applied again, which begins to count again.
   void startOver(boolean orphan) {
     kubernetes.startOver(orphan);
     lastVoters = 0;

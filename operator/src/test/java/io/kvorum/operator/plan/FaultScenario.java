@@ -239,7 +239,7 @@ final class FaultScenario {
     assertThat(world.store.entries()).as("the members after lost records").isEqualTo(members);
   }
 
-  /// Nothing mends that, and the status must call somebody.
+  /// Nothing fixes that, and the status must call somebody.
   private void loseQuorumForGood() {
     for (String name :
         List.copyOf(world.kubernetes.records.keySet())
@@ -336,7 +336,7 @@ final class FaultScenario {
   }
 
   /// Caches of Kubernetes are old; the store and its members, and the absence of a volume, are
-  /// asked anew.
+  /// asked again.
   private Seen stale(ObservedState fresh) {
     Seen old = cache.getFirst();
     var members = new ArrayList<ObservedMember>();

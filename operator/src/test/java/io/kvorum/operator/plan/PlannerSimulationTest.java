@@ -17,7 +17,8 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Worlds made of a seed: the planner converges in each, and each planted bug is found in some.
+/// Seeded simulations: the planner converges in each, and each planted bug is found in at least
+/// one.
 final class PlannerSimulationTest {
 
   private static final int SEEDS = 100;

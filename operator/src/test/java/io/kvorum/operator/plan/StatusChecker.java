@@ -15,7 +15,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Holds the status of a simulated cluster against what is so in its world.
+/// Checks the status of a simulated cluster against its real state.
 final class StatusChecker {
   /// By the number of replicas.
   private static final List<ClusterSettings> SETTINGS =

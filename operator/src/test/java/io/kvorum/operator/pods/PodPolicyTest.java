@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What the operator's owner can forbid, and what that does to clusters that run.
+/// The limits that the operator's flags set, and their effect on running clusters.
 final class PodPolicyTest {
 
   private static final PodPolicy FEW_IMAGES =

@@ -27,7 +27,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/// A voter that is well, and a learner beside it.
+/// The status of a cluster with one healthy voter and one learner.
 final class StatusBuilderTest {
 
   private static final ClusterSettings SETTINGS =

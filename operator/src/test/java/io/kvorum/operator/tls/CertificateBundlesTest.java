@@ -35,7 +35,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What members are given, by each source and over the years.
+/// The certificates that members get from each source, over their lifetime.
 @EnableKubernetesMockClient(https = false, crud = true)
 final class CertificateBundlesTest {
 
