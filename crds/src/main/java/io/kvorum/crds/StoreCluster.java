@@ -1,5 +1,6 @@
 package io.kvorum.crds;
 
+import com.fasterxml.jackson.annotation.JsonClassDescription;
 import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn;
 import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.Namespaced;
@@ -11,6 +12,7 @@ import io.fabric8.kubernetes.model.annotation.Singular;
 import io.fabric8.kubernetes.model.annotation.Version;
 
 /// A replicated key-value store cluster. The package comment explains how to add a field.
+@JsonClassDescription("A StoreCluster is a replicated key-value store with the etcd API. The operator" + " creates, scales, repairs and upgrades its members.")
 @Group(Api.GROUP)
 @Version(Api.VERSION)
 @Plural("storeclusters")

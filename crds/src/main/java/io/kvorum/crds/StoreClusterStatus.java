@@ -1,5 +1,6 @@
 package io.kvorum.crds;
 
+import com.fasterxml.jackson.annotation.JsonClassDescription;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// The observed state of a cluster. Some fields are also the operator's persistent state:
 /// `bootstrapped`, `clusterID`, `lastSerial`, `operation`, `lastOperationID`, `lastReplacement` and
 /// `acceptedPod`.
+@JsonClassDescription("State of the cluster, as last observed by the operator.")
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record StoreClusterStatus(

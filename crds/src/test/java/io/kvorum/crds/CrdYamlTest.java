@@ -14,6 +14,10 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.lang.reflect.Type;
+import java.util.Objects;
+import java.lang.reflect.ParameterizedType;
+import com.fasterxml.jackson.annotation.JsonClassDescription;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -94,9 +98,18 @@ final class CrdYamlTest {
       for (var column : version.getAdditionalPrinterColumns()) {
         column.setPriority(column.getPriority() == 0 ? null : column.getPriority());
       }
-      version.getSchema().getOpenAPIV3Schema().setRequired(List.of("spec"));
+      var schema = version.getSchema().getOpenAPIV3Schema();
+      schema.setRequired(List.of("spec"));
+      schema.setDescription(description(type));
+      Type[] parts = ((ParameterizedType) type.getGenericSuperclass()).getActualTypeArguments();
+      schema.getProperties().get("spec").setDescription(description((Class<?>) parts[0]));
+      schema.getProperties().get("status").setDescription(description((Class<?>) parts[1]));
     }
     return crd;
+  }
+
+  private static String description(Class<?> type) {
+    return Objects.requireNonNull(type.getAnnotation(JsonClassDescription.class)).value();
   }
 
   private static final class InMemoryOutput implements CRDGenerator.CRDOutput<OutputStream> {
