@@ -6,11 +6,11 @@ tests:
   - inputPath: testdata/forming.yaml
     healthStatus: {status: Progressing, message: demo-1 is starting and will bootstrap the cluster}
   - inputPath: testdata/healthy.yaml
-    healthStatus: {status: Healthy, message: 3 of 3 members serve}
+    healthStatus: {status: Healthy, message: 3 of 3 members are healthy}
   - inputPath: testdata/degraded.yaml
-    healthStatus: {status: Degraded, message: demo-3 is not well}
+    healthStatus: {status: Degraded, message: demo-3 is unhealthy}
   - inputPath: testdata/down.yaml
-    healthStatus: {status: Degraded, message: no quorum answers}
+    healthStatus: {status: Degraded, message: the cluster has no quorum}
   - inputPath: testdata/stalled.yaml
     healthStatus: {status: Degraded, message: Secret store-tls does not exist}
   - inputPath: testdata/paused.yaml

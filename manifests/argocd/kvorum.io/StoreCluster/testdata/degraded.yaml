@@ -6,4 +6,4 @@ status:
   observedGeneration: 1
   verdict: Degraded
   conditions:
-    - {type: Ready, status: "False", reason: MemberDown, message: demo-3 is not well}
+    - {type: Ready, status: "False", reason: MemberDown, message: demo-3 is unhealthy}

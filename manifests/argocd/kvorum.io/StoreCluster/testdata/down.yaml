@@ -6,4 +6,4 @@ status:
   observedGeneration: 1
   verdict: Down
   conditions:
-    - {type: Ready, status: "False", reason: NoQuorum, message: no quorum answers}
+    - {type: Ready, status: "False", reason: NoQuorum, message: the cluster has no quorum}

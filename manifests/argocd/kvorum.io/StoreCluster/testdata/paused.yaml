@@ -6,4 +6,4 @@ status:
   observedGeneration: 1
   verdict: Healthy
   conditions:
-    - {type: Ready, status: "True", reason: AsDesired, message: 3 of 3 members serve}
+    - {type: Ready, status: "True", reason: AsDesired, message: 3 of 3 members are healthy}

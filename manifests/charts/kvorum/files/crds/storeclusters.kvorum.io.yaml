@@ -52,24 +52,29 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
+        description: A StoreCluster is a replicated key-value store with the etcd
+          API. The operator creates, scales, repairs and upgrades its members.
         properties:
           spec:
+            description: Desired state of the cluster.
             properties:
               config:
-                description: Settings of the store itself.
+                description: Configuration of the store. Most fields correspond to
+                  etcd flags.
                 properties:
                   autoCompaction:
-                    description: 'Lets the store delete old revisions by itself. Default:
-                      it keeps them until a client compacts.'
+                    description: 'Automatic compaction of old revisions. Default:
+                      revisions are kept until a client compacts them.'
                     properties:
                       mode:
-                        description: Periodic keeps the history of a time span. Revision
-                          keeps a number of revisions.
+                        description: Periodic keeps the history for a period of time.
+                          Revision keeps a fixed number of revisions.
                         pattern: ^(Periodic|Revision)$
                         type: string
                       retention:
-                        description: How much history is kept, such as 1h with Periodic
-                          or 10000 with Revision.
+                        description: 'How much history to keep: a duration such as
+                          1h for Periodic, or a number of revisions such as 10000
+                          for Revision.'
                         maxLength: 32
                         type: string
                     required:
@@ -77,73 +82,76 @@ spec:
                     - retention
                     type: object
                     x-kubernetes-validations:
-                    - message: 'spec.config.autoCompaction.retention: a duration such
-                        as 1h with mode Periodic, a number of revisions such as 10000
-                        with mode Revision'
+                    - message: 'spec.config.autoCompaction.retention: must be a duration
+                        such as 1h when mode is Periodic, or a number of revisions
+                        such as 10000 when mode is Revision'
                       rule: 'self.mode == ''Periodic'' ? self.retention.matches(''^[1-9][0-9]*(s|m|h)$'')
                         : self.retention.matches(''^[1-9][0-9]*$'')'
                   electionTimeout:
                     default: 1s
                     description: How long a follower waits for a heartbeat before
-                      it starts an election. At least five times heartbeatInterval,
+                      it starts an election. Must be at least five times heartbeatInterval
                       and at most 50s.
                     maxLength: 16
                     pattern: ^[1-9][0-9]*(ms|s)$
                     type: string
                   heartbeatInterval:
                     default: 100ms
-                    description: Time between two heartbeats of the leader.
+                    description: Interval between the leader's heartbeats.
                     maxLength: 16
                     pattern: ^[1-9][0-9]*(ms|s)$
                     type: string
                   maxFeatureLevel:
-                    description: 'The feature level does not rise above this. Set
-                      it to status.featureLevel when you raise spec.version: you can
-                      then go back until you remove it. Upstream etcd ignores it.
-                      Default: no limit.'
+                    description: 'Upper limit for status.featureLevel. To keep a rollback
+                      possible, set it to the current level when you upgrade spec.version,
+                      and remove it afterwards. Upstream etcd ignores it. Default:
+                      no limit.'
                     maximum: 1000.0
                     minimum: 1.0
                     type: integer
                   maxRequestBytes:
-                    description: 'Largest request in bytes. Default: 1572864.'
+                    description: 'Maximum size of a client request in bytes. Default:
+                      1572864.'
                     minimum: 1.0
                     type: integer
                   maxTxnOps:
-                    description: 'Largest number of operations in one transaction.
-                      Default: 128.'
+                    description: 'Maximum number of operations in a transaction. Default:
+                      128.'
                     minimum: 1.0
                     type: integer
                   quotaBackendBytes:
-                    description: 'The store refuses writes when its keys and their
-                      history take more than this, such as 8Gi. Default: 2Gi.'
+                    description: 'Storage quota for keys and their history, such as
+                      8Gi. The store rejects writes when it exceeds the quota. Default:
+                      2Gi.'
                     maxLength: 32
                     pattern: ^[1-9][0-9]*(Ki|Mi|Gi|Ti|k|M|G|T)?$
                     type: string
                   snapshotCount:
-                    description: Log entries between two snapshots. Only upstream
-                      etcd uses it.
+                    description: Number of log entries between snapshots. Applies
+                      only to upstream etcd.
                     minimum: 1.0
                     type: integer
                 type: object
                 x-kubernetes-validations:
-                - message: 'spec.config.electionTimeout: at least five times spec.config.heartbeatInterval'
+                - message: 'spec.config.electionTimeout: must be at least five times
+                    spec.config.heartbeatInterval'
                   rule: duration(self.electionTimeout) >= duration(self.heartbeatInterval)
                     + duration(self.heartbeatInterval) + duration(self.heartbeatInterval)
                     + duration(self.heartbeatInterval) + duration(self.heartbeatInterval)
-                - message: 'spec.config.electionTimeout: at most 50s'
+                - message: 'spec.config.electionTimeout: must be at most 50s'
                   rule: duration(self.electionTimeout) <= duration('50s')
               failurePolicy:
-                description: When a failed member is replaced by a new one.
+                description: Controls when the operator replaces a failed member.
                 properties:
                   crashLoopRestarts:
-                    description: 'Restarts in a row after which a member counts as
-                      crash-looping. Default: 5.'
+                    description: 'Number of consecutive container restarts after which
+                      a member counts as failed. Default: 5.'
                     maximum: 100.0
                     minimum: 1.0
                     type: integer
                   minTimeBetweenReplacements:
-                    description: 'Shortest time between two replacements of members
-                      whose data may be intact. Default: 10m.'
+                    description: 'Minimum time between two replacements. It does not
+                      apply to members that have lost their data. Default: 10m.'
                     maxLength: 16
                     pattern: ^[0-9]+(s|m|h)$
                     type: string
@@ -153,34 +161,34 @@ spec:
                     pattern: ^(Auto|Manual)$
                     type: string
                   nodeLost:
-                    description: 'What to do about a member whose node is lost: Replace
-                      or Wait. Default: Replace.'
+                    description: 'Replace: the operator replaces a member whose node
+                      is lost. Wait: it waits for the node to return. Default: Replace.'
                     pattern: ^(Replace|Wait)$
                     type: string
                   replaceAfter:
-                    description: 'How long the operator waits for a failed member
-                      that may come back. A member whose data is gone is replaced
-                      at once. Default: 2m.'
+                    description: 'How long a member must be down before the operator
+                      replaces it. A member that has lost its data is replaced immediately.
+                      Default: 2m.'
                     maxLength: 16
                     pattern: ^[0-9]+(s|m|h)$
                     type: string
                 type: object
               image:
-                description: Which image the members run.
+                description: Container image of the members.
                 properties:
                   command:
-                    description: The program to start in place of the image's own,
-                      for images whose entry point is not the server. It gets etcd
-                      flags.
+                    description: Overrides the image's entrypoint. Set it if the entrypoint
+                      is not the server. The operator passes etcd flags as arguments.
                     items:
                       type: string
                     type: array
                   digest:
-                    description: Digest of the image, in place of a tag.
+                    description: Image digest. If set, it is used instead of the tag.
                     pattern: ^sha256:[0-9a-f]{64}$
                     type: string
                   pullPolicy:
-                    description: 'Always, IfNotPresent or Never. Default: IfNotPresent.'
+                    description: 'Image pull policy: Always, IfNotPresent or Never.
+                      Default: IfNotPresent.'
                     pattern: ^(Always|IfNotPresent|Never)$
                     type: string
                   pullSecrets:
@@ -189,19 +197,19 @@ spec:
                       type: string
                     type: array
                   repository:
-                    description: 'Image name without tag. A name that ends in /etcd
-                      is run as upstream etcd. Default: ghcr.io/kvorum/store.'
+                    description: 'Image repository, without a tag. A repository that
+                      ends in /etcd is treated as upstream etcd. Default: ghcr.io/kvorum/store.'
                     maxLength: 255
                     pattern: ^[a-z0-9]([a-z0-9._:/-]*[a-z0-9])?$
                     type: string
                   tag:
-                    description: 'Tag of the image. Default: spec.version.'
+                    description: 'Image tag. Default: spec.version.'
                     pattern: ^[0-9A-Za-z_][0-9A-Za-z_.-]{0,127}$
                     type: string
                 type: object
               maintenanceWindows:
-                description: 'Times at which an edit may restart healthy members.
-                  Repairs do not wait for them. Default: at any time.'
+                description: 'Time windows in which a spec change may restart healthy
+                  members. Repairs do not wait for a window. Default: any time.'
                 items:
                   properties:
                     days:
@@ -234,11 +242,11 @@ spec:
                 maxItems: 16
                 type: array
               paused:
-                description: If true, the operator only reports. It changes nothing
-                  and repairs nothing.
+                description: If true, the operator only updates the status. It makes
+                  no changes and no repairs.
                 type: boolean
               podTemplate:
-                description: What is added to each member's Pod.
+                description: Customizes the members' Pods.
                 properties:
                   affinity:
                     description: Affinity of the Pods. It replaces the default, which
@@ -576,27 +584,27 @@ spec:
                       annotations:
                         additionalProperties:
                           type: string
-                        description: Annotations of each Pod. Keys that begin with
-                          kvorum.io/ are left out.
+                        description: Annotations to add to each Pod. Keys that start
+                          with kvorum.io/ are ignored.
                         type: object
                       labels:
                         additionalProperties:
                           type: string
-                        description: Labels of each Pod. Keys that begin with kvorum.io/
-                          are left out.
+                        description: Labels to add to each Pod. Keys that start with
+                          kvorum.io/ are ignored.
                         type: object
                     type: object
                   nodeSelector:
                     additionalProperties:
                       type: string
-                    description: Labels a node must have.
+                    description: Node selector of the Pods.
                     type: object
                   priorityClassName:
                     description: Priority class of the Pods.
                     type: string
                   securityContext:
-                    description: Security context of the Pod, in place of the default,
-                      which satisfies the restricted Pod security standard.
+                    description: Security context of the Pods. It replaces the default,
+                      which meets the restricted Pod Security Standard.
                     properties:
                       appArmorProfile:
                         properties:
@@ -663,21 +671,21 @@ spec:
                         type: object
                     type: object
                   spec:
-                    description: 'A Pod spec that is merged over the operator''s and
-                      over the fields beside it, as kubectl patch merges: env, sidecars,
-                      init containers, volumes, a service account. The member''s container
-                      is called store. Its image, command, ports, probes and data
-                      volume stay the operator''s.'
+                    description: A strategic merge patch for the Pod spec, applied
+                      after the other podTemplate fields. Use it to add environment
+                      variables, sidecars, init containers, volumes or a service account.
+                      The member's container is named store. Its image, command, ports,
+                      probes and data volume cannot be changed here.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                   terminationGracePeriodSeconds:
-                    description: 'Seconds that a member gets to stop before it is
-                      killed. Default: 30.'
+                    description: 'Seconds a member has to shut down before it is killed.
+                      Default: 30.'
                     maximum: 3600.0
                     minimum: 1.0
                     type: integer
                   tolerations:
-                    description: Taints the Pods tolerate.
+                    description: Tolerations of the Pods.
                     items:
                       properties:
                         effect:
@@ -739,13 +747,13 @@ spec:
               replicas:
                 default: 3
                 description: 'Number of voting members. Use an odd number: 4 members
-                  survive no more failures than 3. With 0 all members stop and keep
-                  their volumes.'
+                  tolerate no more failures than 3. Set it to 0 to stop all members
+                  and keep their volumes.'
                 maximum: 9.0
                 minimum: 0.0
                 type: integer
               resources:
-                description: Requests and limits of each member.
+                description: CPU and memory requests and limits of each member.
                 properties:
                   claims:
                     items:
@@ -772,7 +780,7 @@ spec:
                     type: object
                 type: object
               service:
-                description: The Service by which clients reach the members.
+                description: Customizes the Service that clients connect to.
                 properties:
                   annotations:
                     additionalProperties:
@@ -781,8 +789,8 @@ spec:
                       balancer.
                     type: object
                   ipFamilies:
-                    description: IPv4, IPv6 or both. Kubernetes does not allow the
-                      first one to change.
+                    description: IPv4, IPv6 or both. The first entry cannot be changed
+                      later.
                     items:
                       pattern: ^IPv[46]$
                       type: string
@@ -793,7 +801,7 @@ spec:
                     pattern: ^(SingleStack|PreferDualStack|RequireDualStack)$
                     type: string
                   loadBalancerSourceRanges:
-                    description: 'The address ranges that may use a load balancer.
+                    description: 'Client IP ranges that may access the load balancer.
                       Default: all.'
                     items:
                       type: string
@@ -806,17 +814,18 @@ spec:
               storage:
                 default:
                   size: 8Gi
-                description: The volume of each member.
+                description: Persistent storage of each member.
                 properties:
                   existingVolumes:
-                    description: 'What to do with volumes that an earlier cluster
-                      of this name left. Adopt starts from their data. Ignore starts
-                      an empty cluster and leaves them alone. Default: no cluster
-                      is formed while such volumes exist.'
+                    description: 'What to do with volumes left by a deleted StoreCluster
+                      of the same name. Adopt starts the cluster from their data.
+                      Ignore creates an empty cluster and leaves them untouched. Default:
+                      the operator waits until you choose.'
                     pattern: ^(Adopt|Ignore)$
                     type: string
                   retention:
-                    description: What happens to a volume that is no longer used.
+                    description: Whether volumes are kept or deleted when they are
+                      no longer used.
                     properties:
                       onClusterDelete:
                         description: 'Retain or Delete the volumes when the StoreCluster
@@ -836,41 +845,42 @@ spec:
                     type: object
                   size:
                     default: 8Gi
-                    description: Size of each volume, such as 8Gi. Raise it to expand
-                      the volumes. They can't shrink.
+                    description: Size of each member's volume, such as 8Gi. Increase
+                      it to expand the volumes. Volumes cannot shrink.
                     maxLength: 32
                     pattern: ^[1-9][0-9]*(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$
                     type: string
                   storageClassName:
-                    description: 'StorageClass of the volumes. It can''t be changed
+                    description: 'StorageClass of the volumes. It cannot be changed
                       later. Default: the default StorageClass.'
                     maxLength: 253
                     type: string
                 type: object
                 x-kubernetes-validations:
-                - message: 'spec.storage.storageClassName: cannot be changed; make
-                    a new cluster with the other class'
+                - message: 'spec.storage.storageClassName: cannot be changed; create
+                    a new cluster to use another StorageClass'
                   rule: has(self.storageClassName) == has(oldSelf.storageClassName)
                     && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
               tls:
-                description: TLS. Without this field only traffic between members
-                  is encrypted. With {} client traffic is encrypted, too.
+                description: TLS settings. By default only traffic between members
+                  is encrypted. Set it to {} to encrypt client traffic as well.
                 properties:
                   client:
-                    description: 'TLS between clients and members. Default: {} if
-                      tls is {}, otherwise plaintext.'
+                    description: 'TLS between clients and members. Default: enabled
+                      if spec.tls is {}, otherwise disabled.'
                     properties:
                       clientAuth:
-                        description: 'Required: clients must present a certificate.
-                          None: they need none. It has no effect on peer, where certificates
+                        description: 'Whether clients must present a certificate:
+                          Required or None. It is ignored for peer, where certificates
                           are always required. Default: Required.'
                         pattern: ^(Required|None)$
                         type: string
                       issuerRef:
-                        description: The issuer of cert-manager. It must fill in ca.crt.
+                        description: The cert-manager issuer. It must provide ca.crt.
+                          Required when source is CertManager.
                         properties:
                           group:
-                            description: 'Its API group. Default: cert-manager.io.'
+                            description: 'API group of the issuer. Default: cert-manager.io.'
                             type: string
                           kind:
                             description: 'Issuer or ClusterIssuer. Default: Issuer.'
@@ -884,7 +894,8 @@ spec:
                         - name
                         type: object
                       secretRef:
-                        description: The Secret with tls.crt, tls.key and ca.crt.
+                        description: Secret that contains tls.crt, tls.key and ca.crt.
+                          Required when source is Secret.
                         properties:
                           name:
                             description: Name of the Secret.
@@ -896,34 +907,37 @@ spec:
                         type: object
                       source:
                         default: Operator
-                        description: 'Operator: a certificate authority that the operator
-                          makes and renews. CertManager: the issuer of issuerRef.
-                          Secret: the Secret of secretRef. None: plaintext.'
+                        description: 'Where certificates come from. Operator: the
+                          operator issues and renews them with its own CA. CertManager:
+                          cert-manager issues them, using issuerRef. Secret: you provide
+                          them in secretRef. None: traffic is not encrypted.'
                         pattern: ^(Operator|CertManager|Secret|None)$
                         type: string
                     type: object
                     x-kubernetes-validations:
-                    - message: 'tls secretRef: required with source Secret and with
-                        no other; name a Secret with tls.crt, tls.key, ca.crt'
+                    - message: 'tls secretRef: required when source is Secret, and
+                        not allowed otherwise; it must name a Secret with tls.crt,
+                        tls.key and ca.crt'
                       rule: (self.source == 'Secret') == has(self.secretRef)
-                    - message: 'tls issuerRef: required with source CertManager and
-                        with no other'
+                    - message: 'tls issuerRef: required when source is CertManager,
+                        and not allowed otherwise'
                       rule: (self.source == 'CertManager') == has(self.issuerRef)
                   peer:
-                    description: 'TLS between members. Each member presents a certificate
-                      and requires one. Default: {}.'
+                    description: 'Mutual TLS between members. Default: enabled, with
+                      certificates issued by the operator.'
                     properties:
                       clientAuth:
-                        description: 'Required: clients must present a certificate.
-                          None: they need none. It has no effect on peer, where certificates
+                        description: 'Whether clients must present a certificate:
+                          Required or None. It is ignored for peer, where certificates
                           are always required. Default: Required.'
                         pattern: ^(Required|None)$
                         type: string
                       issuerRef:
-                        description: The issuer of cert-manager. It must fill in ca.crt.
+                        description: The cert-manager issuer. It must provide ca.crt.
+                          Required when source is CertManager.
                         properties:
                           group:
-                            description: 'Its API group. Default: cert-manager.io.'
+                            description: 'API group of the issuer. Default: cert-manager.io.'
                             type: string
                           kind:
                             description: 'Issuer or ClusterIssuer. Default: Issuer.'
@@ -937,7 +951,8 @@ spec:
                         - name
                         type: object
                       secretRef:
-                        description: The Secret with tls.crt, tls.key and ca.crt.
+                        description: Secret that contains tls.crt, tls.key and ca.crt.
+                          Required when source is Secret.
                         properties:
                           name:
                             description: Name of the Secret.
@@ -949,38 +964,42 @@ spec:
                         type: object
                       source:
                         default: Operator
-                        description: 'Operator: a certificate authority that the operator
-                          makes and renews. CertManager: the issuer of issuerRef.
-                          Secret: the Secret of secretRef. None: plaintext.'
+                        description: 'Where certificates come from. Operator: the
+                          operator issues and renews them with its own CA. CertManager:
+                          cert-manager issues them, using issuerRef. Secret: you provide
+                          them in secretRef. None: traffic is not encrypted.'
                         pattern: ^(Operator|CertManager|Secret|None)$
                         type: string
                     type: object
                     x-kubernetes-validations:
-                    - message: 'tls secretRef: required with source Secret and with
-                        no other; name a Secret with tls.crt, tls.key, ca.crt'
+                    - message: 'tls secretRef: required when source is Secret, and
+                        not allowed otherwise; it must name a Secret with tls.crt,
+                        tls.key and ca.crt'
                       rule: (self.source == 'Secret') == has(self.secretRef)
-                    - message: 'tls issuerRef: required with source CertManager and
-                        with no other'
+                    - message: 'tls issuerRef: required when source is CertManager,
+                        and not allowed otherwise'
                       rule: (self.source == 'CertManager') == has(self.issuerRef)
                 type: object
                 x-kubernetes-validations:
-                - message: 'spec.tls: with peer alone clients would not be encrypted
-                    any more; add client: {}, or client: {source: None}'
+                - message: 'spec.tls: setting only peer would turn off client encryption;
+                    add client: {} to keep it, or client: {source: None} to turn it
+                    off'
                   rule: has(oldSelf.peer) || has(oldSelf.client) || !has(self.peer)
                     || has(self.client)
               version:
-                description: The version of the store, which is the tag of its image.
+                description: Version of the store. It is used as the image tag.
                 pattern: ^[0-9A-Za-z_][0-9A-Za-z_.-]{0,63}$
                 type: string
             required:
             - version
             type: object
           status:
+            description: State of the cluster, as last observed by the operator.
             properties:
               acceptedPod:
-                description: 'For the operator''s own use: the last Pod settings that
-                  worked, as JSON. A lost Pod is recreated from them while the current
-                  settings would fail.'
+                description: 'Internal: the last Pod settings that worked, as JSON.
+                  The operator uses them to recreate a lost Pod while the current
+                  settings are invalid.'
                 type: string
               alarms:
                 description: Alarms raised by members.
@@ -988,11 +1007,11 @@ spec:
                   type: string
                 type: array
               bootstrapped:
-                description: True once the cluster was formed; it is never formed
-                  again.
+                description: True once the cluster has been bootstrapped. It is never
+                  bootstrapped again.
                 type: boolean
               clusterID:
-                description: ID of the cluster in the store, in hex. Never changes.
+                description: Cluster ID in hexadecimal. It never changes.
                 type: string
               clusterToken:
                 description: Value of --initial-cluster-token for the members.
@@ -1018,64 +1037,68 @@ spec:
                   type: object
                 type: array
               featureLevel:
-                description: Feature level of the cluster. It never falls. spec.version
-                  can go back to any version that knows this level. Absent with upstream
-                  etcd.
+                description: Version of the protocol and data format that all members
+                  use. It never decreases. You can roll spec.version back to any version
+                  that supports this level. Not set for upstream etcd.
                 type: integer
               lastOperationID:
-                description: Number of the latest operation; it only grows.
+                description: Sequence number of the latest operation.
                 type: integer
               lastReplacement:
                 description: The latest replacement of a failed member.
                 properties:
                   member:
-                    description: The member that failed.
+                    description: Name of the member that was replaced.
                     type: string
                   reason:
-                    description: Why it was replaced.
+                    description: Why the member was replaced.
                     type: string
                   time:
-                    description: When its replacement began.
+                    description: Time at which the replacement started.
                     type: string
                 type: object
               lastSerial:
-                description: The highest number given to a member so far.
+                description: Highest number used in a member name so far. Numbers
+                  are never reused.
                 type: integer
               leader:
                 description: Name of the leader.
                 type: string
               mayFail:
-                description: How many more voters may fail, or be drained, before
-                  the cluster stops serving.
+                description: Number of additional voting members that can fail or
+                  be drained before the cluster loses quorum.
                 type: integer
               members:
-                description: The members, by name.
+                description: Status of each member.
                 items:
                   properties:
                     dbSize:
-                      description: Size of its data, rounded up to a power of two.
+                      description: Size of the member's database, rounded up to a
+                        power of two.
                       type: string
                     downSince:
-                      description: Since when it has not answered.
+                      description: Time at which the member stopped responding.
                       type: string
                     healthy:
-                      description: Whether it answers and sees the leader.
+                      description: True if the member responds and has a leader.
                       type: boolean
                     memberID:
-                      description: ID in the store, in hex.
+                      description: Member ID in hexadecimal, as shown by etcdctl member
+                        list.
                       type: string
                     message:
-                      description: What is wrong with it, if anything.
+                      description: Why the member is unhealthy.
                       type: string
                     name:
-                      description: Name of the member, and of its Pod, volume claim
-                        and StoreMember.
+                      description: Name of the member. Its Pod, PersistentVolumeClaim
+                        and StoreMember have the same name.
                       type: string
                     node:
-                      description: Node of its Pod.
+                      description: Node that runs the member's Pod.
                       type: string
                     role:
-                      description: Leader, Voter, Learner or None.
+                      description: Leader, Voter, Learner, or None if the member has
+                        not joined yet or has left.
                       type: string
                     version:
                       description: Version that the member reports.
@@ -1086,11 +1109,11 @@ spec:
                 description: Generation of the spec that this status describes.
                 type: integer
               operation:
-                description: The change that is under way, if any. There is at most
-                  one.
+                description: The membership change or restart in progress, if any.
+                  Only one runs at a time.
                 properties:
                   id:
-                    description: Number of the operation; it only grows.
+                    description: Sequence number of the operation.
                     type: integer
                   kind:
                     description: BootstrapCluster, TakeUpVolumes, AddMember, RemoveMember,
@@ -1100,13 +1123,13 @@ spec:
                     description: What the operator is doing or waiting for now.
                     type: string
                   reason:
-                    description: Why it was begun.
+                    description: Why the operation was started.
                     type: string
                   startedAt:
-                    description: When it began.
+                    description: Time at which the operation started.
                     type: string
                   target:
-                    description: The member it is about.
+                    description: Name of the member that the operation changes.
                     type: string
                 type: object
               phase:
@@ -1114,10 +1137,11 @@ spec:
                   QuorumLost, Unreachable, Hibernated or Paused.
                 type: string
               quorum:
-                description: How many voting members must answer for a write to succeed.
+                description: Number of voting members that must be available for a
+                  write to succeed.
                 type: integer
               readyReplicas:
-                description: Number of voting members that answer and see the leader.
+                description: Number of voting members that respond and have a leader.
                 type: integer
               replicas:
                 description: Number of members, including learners and members that
@@ -1127,12 +1151,13 @@ spec:
                 description: Label selector of the members' Pods.
                 type: string
               tlsDefaults:
-                description: Whether the defaults of spec.tls apply. False for a cluster
-                  that was created before they existed, until its spec is edited.
+                description: True if the defaults of spec.tls apply. It is false for
+                  a cluster created by an operator older than 0.1.0, until its spec
+                  is edited.
                 type: boolean
               verdict:
-                description: Healthy, Working, Degraded, Stalled, Down, Unknown or
-                  Hibernated.
+                description: 'Overall health in one word: Healthy, Working, Degraded,
+                  Stalled, Down, Unknown or Hibernated.'
                 type: string
               version:
                 description: Lowest version that a member reports.
@@ -1145,11 +1170,11 @@ spec:
         - spec
         type: object
         x-kubernetes-validations:
-        - message: 'metadata.name: at most 40 characters, so that Pod and host names
-            stay valid'
+        - message: 'metadata.name: must be at most 40 characters, because Pod names
+            and host names are derived from it'
           rule: self.metadata.name.size() <= 40
-        - message: 'metadata.name: a small letter first, then small letters, digits
-            and ''-'', as in Service names'
+        - message: 'metadata.name: must start with a lowercase letter, contain only
+            lowercase letters, digits and ''-'', and not end with ''-'''
           rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
     served: true
     storage: true

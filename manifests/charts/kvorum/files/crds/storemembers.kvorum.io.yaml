@@ -33,11 +33,14 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
+        description: A StoreMember is the operator's record of one member of a StoreCluster.
+          Do not create or edit it.
         properties:
           spec:
+            description: Identity of the member. It cannot be changed.
             properties:
               clusterName:
-                description: Name of its StoreCluster.
+                description: Name of the StoreCluster that the member belongs to.
                 maxLength: 253
                 type: string
               peerURL:
@@ -45,7 +48,7 @@ spec:
                 maxLength: 512
                 type: string
               seed:
-                description: True for the first member of the cluster.
+                description: True for the member that bootstraps the cluster.
                 type: boolean
               serial:
                 description: Number in the member's name. A cluster never uses a number
@@ -58,33 +61,36 @@ spec:
             - serial
             type: object
             x-kubernetes-validations:
-            - message: 'spec: a member''s record cannot be changed'
+            - message: 'spec: the spec of a StoreMember cannot be changed'
               rule: self == oldSelf
           status:
+            description: State of the member, as last observed by the operator.
             properties:
               memberID:
-                description: Its ID in the store, in hex, once it has one.
+                description: Member ID in hexadecimal. It is set once the member has
+                  been added.
                 type: string
               peerURL:
                 description: Peer URL of the member in the store's member list, as
                   last seen.
                 type: string
               phase:
-                description: Joining, Learner, Voter, Suspect or Gone.
+                description: Joining, Learner, Voter, Suspect (a voter that is down)
+                  or Gone (removed from the cluster).
                 type: string
               reason:
-                description: Why it is in this phase.
+                description: Why the member is in this phase.
                 type: string
               suspectSeen:
-                description: When the operator last found the member down. It is updated
+                description: Last time the operator saw the member down. It is updated
                   once a minute.
                 type: string
               suspectSince:
-                description: Since when the operator has found the member down at
-                  every check.
+                description: Start of the member's current outage.
                 type: string
               volumeUID:
-                description: UID of the volume claim that holds its data.
+                description: UID of the PersistentVolumeClaim that holds the member's
+                  data.
                 type: string
             type: object
         required:

@@ -39,11 +39,15 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
+        description: A StoreOperation asks the operator to move the leader or replace
+          a member, once. Delete it to cancel it.
         properties:
           spec:
+            description: The action to perform. It cannot be changed.
             properties:
               clusterRef:
-                description: The StoreCluster, in the same namespace.
+                description: The StoreCluster to operate on. It must be in the same
+                  namespace.
                 properties:
                   name:
                     description: Name of the StoreCluster.
@@ -55,20 +59,20 @@ spec:
                 - name
                 type: object
               moveLeader:
-                description: Settings of the type MoveLeader.
+                description: Parameters for type MoveLeader.
                 properties:
                   to:
-                    description: 'Name of the voter that shall lead. Default: the
-                      newest healthy voter that does not lead.'
+                    description: 'Name of the member that should become the leader.
+                      Default: the newest healthy follower.'
                     maxLength: 63
                     minLength: 1
                     type: string
                 type: object
               replaceMember:
-                description: Settings of the type ReplaceMember.
+                description: Parameters for type ReplaceMember.
                 properties:
                   member:
-                    description: Name of the voter to replace.
+                    description: Name of the voting member to replace.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -76,14 +80,15 @@ spec:
                 - member
                 type: object
               ttlSecondsAfterFinished:
-                description: 'The operation is deleted so many seconds after it has
-                  succeeded or failed. Default: it is kept.'
+                description: 'Seconds after which a finished operation is deleted.
+                  Default: it is never deleted.'
                 maximum: 2.147483647E9
                 minimum: 0.0
                 type: integer
               type:
-                description: MoveLeader makes another voter the leader. ReplaceMember
-                  replaces a voter by a new member with a new volume.
+                description: MoveLeader transfers leadership to another voting member.
+                  ReplaceMember replaces a voting member with a new member on a new
+                  volume.
                 maxLength: 32
                 pattern: ^(MoveLeader|ReplaceMember)$
                 type: string
@@ -95,20 +100,21 @@ spec:
             - message: 'spec: an operation cannot be changed; delete it and create
                 another'
               rule: self == oldSelf
-            - message: 'spec.replaceMember: required with type ReplaceMember and with
-                no other'
+            - message: 'spec.replaceMember: required when type is ReplaceMember, and
+                not allowed otherwise'
               rule: (self.type == 'ReplaceMember') == has(self.replaceMember)
-            - message: 'spec.moveLeader: allowed only with type MoveLeader'
+            - message: 'spec.moveLeader: allowed only when type is MoveLeader'
               rule: self.type == 'MoveLeader' || !has(self.moveLeader)
           status:
+            description: Progress of the operation.
             properties:
               completedAt:
-                description: When it succeeded or failed.
+                description: Time at which the operation succeeded or failed.
                 type: string
               conditions:
-                description: Ready, which is true once the operation has succeeded.
-                  Until then its reason and message say what is waited for, or why
-                  the operation failed.
+                description: The Ready condition is true once the operation has succeeded.
+                  Otherwise its reason and message say what the operation is waiting
+                  for or why it failed.
                 items:
                   properties:
                     lastTransitionTime:
@@ -126,17 +132,18 @@ spec:
                   type: object
                 type: array
               member:
-                description: The member that shall lead, or that is replaced.
+                description: Name of the new leader, or of the member being replaced.
                 type: string
               memberID:
-                description: ID of that member in the store, in hex.
+                description: ID of that member, in hexadecimal.
                 type: string
               phase:
                 description: Pending, Running, Succeeded or Failed. The last two are
                   final.
                 type: string
               startedAt:
-                description: When it was the operation's turn.
+                description: Time at which the operation reached the front of the
+                  queue.
                 type: string
             type: object
         required:

@@ -17,15 +17,19 @@ import org.jspecify.annotations.Nullable;
         "self.mode == 'Periodic' ? self.retention.matches('^[1-9][0-9]*(s|m|h)$')"
             + " : self.retention.matches('^[1-9][0-9]*$')",
     message =
-        "spec.config.autoCompaction.retention: must be a duration such as 1h when" + " mode is Periodic, or a number of revisions such as 10000 when mode is" + " Revision")
+        "spec.config.autoCompaction.retention: must be a duration such as 1h when"
+            + " mode is Periodic, or a number of revisions such as 10000 when mode is"
+            + " Revision")
 public record AutoCompactionSpec(
     @Required
         @Pattern("^(Periodic|Revision)$")
         @JsonPropertyDescription(
-            "Periodic keeps the history for a period of time. Revision keeps a fixed" + " number of revisions.")
+            "Periodic keeps the history for a period of time. Revision keeps a fixed"
+                + " number of revisions.")
         @Nullable String mode,
     @Required
         @Size(max = 32)
         @JsonPropertyDescription(
-            "How much history to keep: a duration such as 1h for Periodic, or a number of" + " revisions such as 10000 for Revision.")
+            "How much history to keep: a duration such as 1h for Periodic, or a number of"
+                + " revisions such as 10000 for Revision.")
         @Nullable String retention) {}

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
         "duration(self.electionTimeout) >= duration(self.heartbeatInterval)"
             + " + duration(self.heartbeatInterval) + duration(self.heartbeatInterval)"
             + " + duration(self.heartbeatInterval) + duration(self.heartbeatInterval)",
-    message = "spec.config.electionTimeout: must be at least five times spec.config.heartbeatInterval")
+    message =
+        "spec.config.electionTimeout: must be at least five times spec.config.heartbeatInterval")
 @ValidationRule(
     value = "duration(self.electionTimeout) <= duration('50s')",
     message = "spec.config.electionTimeout: must be at most 50s")
@@ -28,7 +29,8 @@ public record ConfigSpec(
     @Size(max = 32)
         @Pattern("^[1-9][0-9]*(Ki|Mi|Gi|Ti|k|M|G|T)?$")
         @JsonPropertyDescription(
-            "Storage quota for keys and their history, such as 8Gi. The store rejects" + " writes when it exceeds the quota. Default: 2Gi.")
+            "Storage quota for keys and their history, such as 8Gi. The store rejects"
+                + " writes when it exceeds the quota. Default: 2Gi.")
         @Nullable String quotaBackendBytes,
     @Default("100ms")
         @Size(max = 16)
@@ -39,21 +41,25 @@ public record ConfigSpec(
         @Size(max = 16)
         @Pattern("^[1-9][0-9]*(ms|s)$")
         @JsonPropertyDescription(
-            "How long a follower waits for a heartbeat before it starts an election. Must" + " be at least five times heartbeatInterval and at most 50s.")
+            "How long a follower waits for a heartbeat before it starts an election. Must"
+                + " be at least five times heartbeatInterval and at most 50s.")
         @Nullable String electionTimeout,
     @Min(1)
-        @JsonPropertyDescription("Number of log entries between snapshots. Applies only to upstream etcd.")
+        @JsonPropertyDescription(
+            "Number of log entries between snapshots. Applies only to upstream etcd.")
         @Nullable Long snapshotCount,
     @Min(1) @JsonPropertyDescription("Maximum size of a client request in bytes. Default: 1572864.")
         @Nullable Long maxRequestBytes,
-    @Min(1)
-        @JsonPropertyDescription("Maximum number of operations in a transaction. Default: 128.")
+    @Min(1) @JsonPropertyDescription("Maximum number of operations in a transaction. Default: 128.")
         @Nullable Integer maxTxnOps,
     @JsonPropertyDescription(
-            "Automatic compaction of old revisions. Default: revisions are kept until a" + " client compacts them.")
+            "Automatic compaction of old revisions. Default: revisions are kept until a"
+                + " client compacts them.")
         @Nullable AutoCompactionSpec autoCompaction,
     @Min(1)
         @Max(1000)
         @JsonPropertyDescription(
-            "Upper limit for status.featureLevel. To keep a rollback possible, set it to" + " the current level when you upgrade spec.version, and remove it afterwards." + " Upstream etcd ignores it. Default: no limit.")
+            "Upper limit for status.featureLevel. To keep a rollback possible, set it to"
+                + " the current level when you upgrade spec.version, and remove it afterwards."
+                + " Upstream etcd ignores it. Default: no limit.")
         @Nullable Integer maxFeatureLevel) {}

@@ -21,19 +21,23 @@ public record FailurePolicySpec(
     @Size(max = 16)
         @Pattern("^[0-9]+(s|m|h)$")
         @JsonPropertyDescription(
-            "How long a member must be down before the operator replaces it. A member" + " that has lost its data is replaced immediately. Default: 2m.")
+            "How long a member must be down before the operator replaces it. A member"
+                + " that has lost its data is replaced immediately. Default: 2m.")
         @Nullable String replaceAfter,
     @Pattern("^(Replace|Wait)$")
         @JsonPropertyDescription(
-            "Replace: the operator replaces a member whose node is lost. Wait: it waits" + " for the node to return. Default: Replace.")
+            "Replace: the operator replaces a member whose node is lost. Wait: it waits"
+                + " for the node to return. Default: Replace.")
         @Nullable String nodeLost,
     @Min(1)
         @Max(100)
         @JsonPropertyDescription(
-            "Number of consecutive container restarts after which a member counts as" + " failed. Default: 5.")
+            "Number of consecutive container restarts after which a member counts as"
+                + " failed. Default: 5.")
         @Nullable Integer crashLoopRestarts,
     @Size(max = 16)
         @Pattern("^[0-9]+(s|m|h)$")
         @JsonPropertyDescription(
-            "Minimum time between two replacements. It does not apply to members that" + " have lost their data. Default: 10m.")
+            "Minimum time between two replacements. It does not apply to members that"
+                + " have lost their data. Default: 10m.")
         @Nullable String minTimeBetweenReplacements) {}

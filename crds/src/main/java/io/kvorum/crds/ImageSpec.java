@@ -15,7 +15,8 @@ public record ImageSpec(
     @Pattern("^[a-z0-9]([a-z0-9._:/-]*[a-z0-9])?$")
         @Size(max = 255)
         @JsonPropertyDescription(
-            "Image repository, without a tag. A repository that ends in /etcd is treated" + " as upstream etcd. Default: ghcr.io/kvorum/store.")
+            "Image repository, without a tag. A repository that ends in /etcd is treated"
+                + " as upstream etcd. Default: ghcr.io/kvorum/store.")
         @Nullable String repository,
     @Pattern("^[0-9A-Za-z_][0-9A-Za-z_.-]{0,127}$")
         @JsonPropertyDescription("Image tag. Default: spec.version.")
@@ -24,10 +25,12 @@ public record ImageSpec(
         @JsonPropertyDescription("Image digest. If set, it is used instead of the tag.")
         @Nullable String digest,
     @Pattern("^(Always|IfNotPresent|Never)$")
-        @JsonPropertyDescription("Image pull policy: Always, IfNotPresent or Never. Default: IfNotPresent.")
+        @JsonPropertyDescription(
+            "Image pull policy: Always, IfNotPresent or Never. Default: IfNotPresent.")
         @Nullable String pullPolicy,
     @JsonPropertyDescription("Names of the Secrets that hold registry credentials.")
         @Nullable List<String> pullSecrets,
     @JsonPropertyDescription(
-            "Overrides the image's entrypoint. Set it if the entrypoint is not the" + " server. The operator passes etcd flags as arguments.")
+            "Overrides the image's entrypoint. Set it if the entrypoint is not the"
+                + " server. The operator passes etcd flags as arguments.")
         @Nullable List<String> command) {}

@@ -16,7 +16,8 @@ public record OperationStatus(
             "BootstrapCluster, TakeUpVolumes, AddMember, RemoveMember, ReplaceMember or"
                 + " UpdateMember.")
         @Nullable String kind,
-    @JsonPropertyDescription("Name of the member that the operation changes.") @Nullable String target,
+    @JsonPropertyDescription("Name of the member that the operation changes.")
+        @Nullable String target,
     @JsonPropertyDescription("Time at which the operation started.") @Nullable String startedAt,
     @JsonPropertyDescription("Why the operation was started.") @Nullable String reason,
     @JsonPropertyDescription("What the operator is doing or waiting for now.")

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 public record PodTemplateSpec(
     @JsonPropertyDescription("Labels and annotations that are added to each Pod.")
         @Nullable Metadata metadata,
-    @JsonPropertyDescription("Node selector of the Pods.") @Nullable Map<String, String> nodeSelector,
+    @JsonPropertyDescription("Node selector of the Pods.")
+        @Nullable Map<String, String> nodeSelector,
     @JsonPropertyDescription("Tolerations of the Pods.") @Nullable List<Toleration> tolerations,
     @JsonPropertyDescription(
             "Affinity of the Pods. It replaces the default, which prefers a different"
@@ -33,7 +34,8 @@ public record PodTemplateSpec(
                 + " prefers an even spread over zones.")
         @Nullable List<TopologySpreadConstraint> topologySpreadConstraints,
     @JsonPropertyDescription(
-            "Security context of the Pods. It replaces the default, which meets the" + " restricted Pod Security Standard.")
+            "Security context of the Pods. It replaces the default, which meets the"
+                + " restricted Pod Security Standard.")
         @Nullable PodSecurityContext securityContext,
     @JsonPropertyDescription("Priority class of the Pods.") @Nullable String priorityClassName,
     @Min(1)
@@ -43,14 +45,19 @@ public record PodTemplateSpec(
         @Nullable Long terminationGracePeriodSeconds,
     @PreserveUnknownFields
         @JsonPropertyDescription(
-            "A strategic merge patch for the Pod spec, applied after the other" + " podTemplate fields. Use it to add environment variables, sidecars, init" + " containers, volumes or a service account. The member's container is named" + " store. Its image, command, ports, probes and data volume cannot be changed" + " here.")
+            "A strategic merge patch for the Pod spec, applied after the other"
+                + " podTemplate fields. Use it to add environment variables, sidecars, init"
+                + " containers, volumes or a service account. The member's container is named"
+                + " store. Its image, command, ports, probes and data volume cannot be changed"
+                + " here.")
         @Nullable ObjectNode spec) {
 
   /// Labels and annotations. Keys that start with `kvorum.io/` are ignored.
   @JsonIgnoreProperties(ignoreUnknown = true)
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Metadata(
-      @JsonPropertyDescription("Labels to add to each Pod. Keys that start with kvorum.io/ are ignored.")
+      @JsonPropertyDescription(
+              "Labels to add to each Pod. Keys that start with kvorum.io/ are ignored.")
           @Nullable Map<String, String> labels,
       @JsonPropertyDescription(
               "Annotations to add to each Pod. Keys that start with kvorum.io/ are ignored.")

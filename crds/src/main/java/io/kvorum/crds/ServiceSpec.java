@@ -24,6 +24,5 @@ public record ServiceSpec(
         @JsonPropertyDescription("SingleStack, PreferDualStack or RequireDualStack.")
         @Nullable String ipFamilyPolicy,
     @Size(max = 2)
-        @JsonPropertyDescription(
-            "IPv4, IPv6 or both. The first entry cannot be changed later.")
+        @JsonPropertyDescription("IPv4, IPv6 or both. The first entry cannot be changed later.")
         @Nullable List<@Pattern("^IPv[46]$") String> ipFamilies) {}

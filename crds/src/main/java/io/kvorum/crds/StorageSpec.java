@@ -17,23 +17,28 @@ import org.jspecify.annotations.Nullable;
         "has(self.storageClassName) == has(oldSelf.storageClassName) &&"
             + " (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)",
     message =
-        "spec.storage.storageClassName: cannot be changed; create a new cluster to" + " use another StorageClass")
+        "spec.storage.storageClassName: cannot be changed; create a new cluster to"
+            + " use another StorageClass")
 public record StorageSpec(
     @Default(StorageSpec.DEFAULT_SIZE)
         @Size(max = 32)
         @Pattern("^[1-9][0-9]*(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$")
         @JsonPropertyDescription(
-            "Size of each member's volume, such as 8Gi. Increase it to expand the" + " volumes. Volumes cannot shrink.")
+            "Size of each member's volume, such as 8Gi. Increase it to expand the"
+                + " volumes. Volumes cannot shrink.")
         @Nullable String size,
     @Size(max = 253)
         @JsonPropertyDescription(
-            "StorageClass of the volumes. It cannot be changed later. Default: the" + " default StorageClass.")
+            "StorageClass of the volumes. It cannot be changed later. Default: the"
+                + " default StorageClass.")
         @Nullable String storageClassName,
     @JsonPropertyDescription("Whether volumes are kept or deleted when they are no longer used.")
         @Nullable RetentionSpec retention,
     @Pattern("^(Adopt|Ignore)$")
         @JsonPropertyDescription(
-            "What to do with volumes left by a deleted StoreCluster of the same name." + " Adopt starts the cluster from their data. Ignore creates an empty cluster" + " and leaves them untouched. Default: the operator waits until you choose.")
+            "What to do with volumes left by a deleted StoreCluster of the same name."
+                + " Adopt starts the cluster from their data. Ignore creates an empty cluster"
+                + " and leaves them untouched. Default: the operator waits until you choose.")
         @Nullable String existingVolumes) {
 
   static final String DEFAULT_SIZE = "8Gi";

@@ -12,7 +12,9 @@ import io.fabric8.kubernetes.model.annotation.Singular;
 import io.fabric8.kubernetes.model.annotation.Version;
 
 /// A replicated key-value store cluster. The package comment explains how to add a field.
-@JsonClassDescription("A StoreCluster is a replicated key-value store with the etcd API. The operator" + " creates, scales, repairs and upgrades its members.")
+@JsonClassDescription(
+    "A StoreCluster is a replicated key-value store with the etcd API. The operator"
+        + " creates, scales, repairs and upgrades its members.")
 @Group(Api.GROUP)
 @Version(Api.VERSION)
 @Plural("storeclusters")
@@ -66,11 +68,14 @@ import io.fabric8.kubernetes.model.annotation.Version;
     type = AdditionalPrinterColumn.Type.DATE)
 @ValidationRule(
     value = "self.metadata.name.size() <= 40",
-    message = "metadata.name: must be at most 40 characters, because Pod names and host" + " names are derived from it")
+    message =
+        "metadata.name: must be at most 40 characters, because Pod names and host"
+            + " names are derived from it")
 @ValidationRule(
     value = "self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')",
     message =
-        "metadata.name: must start with a lowercase letter, contain only lowercase" + " letters, digits and '-', and not end with '-'")
+        "metadata.name: must start with a lowercase letter, contain only lowercase"
+            + " letters, digits and '-', and not end with '-'")
 public final class StoreCluster extends CustomResource<StoreClusterSpec, StoreClusterStatus>
     implements Namespaced {
 

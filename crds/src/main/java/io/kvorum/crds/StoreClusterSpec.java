@@ -25,7 +25,8 @@ public record StoreClusterSpec(
         @Max(9)
         @Default("3")
         @JsonPropertyDescription(
-            "Number of voting members. Use an odd number: 4 members tolerate no more" + " failures than 3. Set it to 0 to stop all members and keep their volumes.")
+            "Number of voting members. Use an odd number: 4 members tolerate no more"
+                + " failures than 3. Set it to 0 to stop all members and keep their volumes.")
         @Nullable Integer replicas,
     @Required
         @Pattern("^[0-9A-Za-z_][0-9A-Za-z_.-]{0,63}$")
@@ -40,17 +41,19 @@ public record StoreClusterSpec(
         @Nullable StorageSpec storage,
     @JsonPropertyDescription("CPU and memory requests and limits of each member.")
         @Nullable ResourceRequirements resources,
-    @JsonPropertyDescription("Configuration of the store. Most fields correspond to etcd flags.") @Nullable ConfigSpec config,
-    @JsonPropertyDescription("Customizes the members' Pods.")
-        @Nullable PodTemplateSpec podTemplate,
+    @JsonPropertyDescription("Configuration of the store. Most fields correspond to etcd flags.")
+        @Nullable ConfigSpec config,
+    @JsonPropertyDescription("Customizes the members' Pods.") @Nullable PodTemplateSpec podTemplate,
     @JsonPropertyDescription(
-            "TLS settings. By default only traffic between members is encrypted. Set it" + " to {} to encrypt client traffic as well.")
+            "TLS settings. By default only traffic between members is encrypted. Set it"
+                + " to {} to encrypt client traffic as well.")
         @Nullable TlsSpec tls,
     @JsonPropertyDescription("Controls when the operator replaces a failed member.")
         @Nullable FailurePolicySpec failurePolicy,
     @Size(max = 16)
         @JsonPropertyDescription(
-            "Time windows in which a spec change may restart healthy members. Repairs do" + " not wait for a window. Default: any time.")
+            "Time windows in which a spec change may restart healthy members. Repairs do"
+                + " not wait for a window. Default: any time.")
         @Nullable List<MaintenanceWindowSpec> maintenanceWindows,
     @JsonPropertyDescription("Customizes the Service that clients connect to.")
         @Nullable ServiceSpec service) {}

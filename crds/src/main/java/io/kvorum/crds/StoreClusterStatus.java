@@ -30,7 +30,8 @@ public record StoreClusterStatus(
         @Nullable Integer readyReplicas,
     @JsonPropertyDescription("Number of voting members in the store's member list.")
         @Nullable Integer votingMembers,
-    @JsonPropertyDescription("Number of voting members that must be available for a write to succeed.")
+    @JsonPropertyDescription(
+            "Number of voting members that must be available for a write to succeed.")
         @Nullable Integer quorum,
     @LabelSelector @JsonPropertyDescription("Label selector of the members' Pods.")
         @Nullable String selector,
@@ -38,14 +39,17 @@ public record StoreClusterStatus(
         @Nullable String clusterID,
     @JsonPropertyDescription("Value of --initial-cluster-token for the members.")
         @Nullable String clusterToken,
-    @JsonPropertyDescription("True once the cluster has been bootstrapped. It is never bootstrapped again.")
+    @JsonPropertyDescription(
+            "True once the cluster has been bootstrapped. It is never bootstrapped again.")
         @Nullable Boolean bootstrapped,
-    @JsonPropertyDescription("Highest number used in a member name so far. Numbers are never reused.")
+    @JsonPropertyDescription(
+            "Highest number used in a member name so far. Numbers are never reused.")
         @Nullable Integer lastSerial,
     @JsonPropertyDescription("Name of the leader.") @Nullable String leader,
     @JsonPropertyDescription("Lowest version that a member reports.") @Nullable String version,
     @JsonPropertyDescription("Status of each member.") @Nullable List<MemberStatus> members,
-    @JsonPropertyDescription("The membership change or restart in progress, if any. Only one runs at a time.")
+    @JsonPropertyDescription(
+            "The membership change or restart in progress, if any. Only one runs at a time.")
         @Nullable OperationStatus operation,
     @JsonPropertyDescription("Sequence number of the latest operation.")
         @Nullable Long lastOperationID,
@@ -57,19 +61,26 @@ public record StoreClusterStatus(
                 + " MembersUpToDate, ClusterIDConsistent, AlarmsClear, OperatorReachesMembers,"
                 + " SpecAccepted, CertificatesReady, SurvivesZoneLoss.")
         @Nullable List<Condition> conditions,
-    @JsonPropertyDescription("Overall health in one word: Healthy, Working, Degraded, Stalled, Down," + " Unknown or Hibernated.")
+    @JsonPropertyDescription(
+            "Overall health in one word: Healthy, Working, Degraded, Stalled, Down,"
+                + " Unknown or Hibernated.")
         @Nullable String verdict,
     @JsonPropertyDescription(
-            "Number of additional voting members that can fail or be drained before the" + " cluster loses quorum.")
+            "Number of additional voting members that can fail or be drained before the"
+                + " cluster loses quorum.")
         @Nullable Integer mayFail,
     @JsonPropertyDescription(
-            "True if the defaults of spec.tls apply. It is false for a cluster created by" + " an operator older than 0.1.0, until its spec is edited.")
+            "True if the defaults of spec.tls apply. It is false for a cluster created by"
+                + " an operator older than 0.1.0, until its spec is edited.")
         @Nullable Boolean tlsDefaults,
     @JsonPropertyDescription(
-            "Internal: the last Pod settings that worked, as JSON. The operator uses them" + " to recreate a lost Pod while the current settings are invalid.")
+            "Internal: the last Pod settings that worked, as JSON. The operator uses them"
+                + " to recreate a lost Pod while the current settings are invalid.")
         @Nullable String acceptedPod,
     @JsonPropertyDescription(
-            "Version of the protocol and data format that all members use. It never" + " decreases. You can roll spec.version back to any version that supports this" + " level. Not set for upstream etcd.")
+            "Version of the protocol and data format that all members use. It never"
+                + " decreases. You can roll spec.version back to any version that supports this"
+                + " level. Not set for upstream etcd.")
         @Nullable Integer featureLevel) {
 
   public static final StoreClusterStatus EMPTY =

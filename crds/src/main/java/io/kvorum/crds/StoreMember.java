@@ -12,7 +12,9 @@ import io.fabric8.kubernetes.model.annotation.Version;
 
 /// The operator's record of one member. It is created before the member is added and before its
 /// Pod, so that a restarted operator can resume. Users should not edit it.
-@JsonClassDescription("A StoreMember is the operator's record of one member of a StoreCluster. Do not" + " create or edit it.")
+@JsonClassDescription(
+    "A StoreMember is the operator's record of one member of a StoreCluster. Do not"
+        + " create or edit it.")
 @Group(Api.GROUP)
 @Version(Api.VERSION)
 @Plural("storemembers")

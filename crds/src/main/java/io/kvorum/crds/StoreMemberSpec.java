@@ -14,16 +14,21 @@ import org.jspecify.annotations.Nullable;
 @JsonClassDescription("Identity of the member. It cannot be changed.")
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
-@ValidationRule(value = "self == oldSelf", message = "spec: the spec of a StoreMember cannot be changed")
+@ValidationRule(
+    value = "self == oldSelf",
+    message = "spec: the spec of a StoreMember cannot be changed")
 public record StoreMemberSpec(
-    @Required @Size(max = 253) @JsonPropertyDescription("Name of the StoreCluster that the member belongs to.")
+    @Required
+        @Size(max = 253)
+        @JsonPropertyDescription("Name of the StoreCluster that the member belongs to.")
         @Nullable String clusterName,
     @Required
         @Min(1)
         @JsonPropertyDescription(
             "Number in the member's name. A cluster never uses a number twice.")
         @Nullable Integer serial,
-    @JsonPropertyDescription("True for the member that bootstraps the cluster.") @Nullable Boolean seed,
+    @JsonPropertyDescription("True for the member that bootstraps the cluster.")
+        @Nullable Boolean seed,
     @Required
         @Size(max = 512)
         @JsonPropertyDescription("Peer URL with which the member was added to the cluster.")

@@ -11,15 +11,17 @@ import org.jspecify.annotations.Nullable;
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record StoreMemberStatus(
-    @JsonPropertyDescription("Joining, Learner, Voter, Suspect (a voter that is down) or Gone (removed" + " from the cluster).") @Nullable String phase,
+    @JsonPropertyDescription(
+            "Joining, Learner, Voter, Suspect (a voter that is down) or Gone (removed"
+                + " from the cluster).")
+        @Nullable String phase,
     @JsonPropertyDescription("Member ID in hexadecimal. It is set once the member has been added.")
         @Nullable String memberID,
     @JsonPropertyDescription("Peer URL of the member in the store's member list, as last seen.")
         @Nullable String peerURL,
     @JsonPropertyDescription("UID of the PersistentVolumeClaim that holds the member's data.")
         @Nullable String volumeUID,
-    @JsonPropertyDescription("Start of the member's current outage.")
-        @Nullable String suspectSince,
+    @JsonPropertyDescription("Start of the member's current outage.") @Nullable String suspectSince,
     @JsonPropertyDescription(
             "Last time the operator saw the member down. It is updated once a minute.")
         @Nullable String suspectSeen,

@@ -12,7 +12,9 @@ import io.fabric8.kubernetes.model.annotation.Version;
 
 /// A one-time action on a cluster. A cluster's operations run one at a time, oldest first. Deleting
 /// an unfinished operation cancels it.
-@JsonClassDescription("A StoreOperation asks the operator to move the leader or replace a member, once." + " Delete it to cancel it.")
+@JsonClassDescription(
+    "A StoreOperation asks the operator to move the leader or replace a member, once."
+        + " Delete it to cancel it.")
 @Group(Api.GROUP)
 @Version(Api.VERSION)
 @Plural("storeoperations")

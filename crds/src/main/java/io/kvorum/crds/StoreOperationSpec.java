@@ -26,13 +26,16 @@ import org.jspecify.annotations.Nullable;
     value = "self.type == 'MoveLeader' || !has(self.moveLeader)",
     message = "spec.moveLeader: allowed only when type is MoveLeader")
 public record StoreOperationSpec(
-    @Required @JsonPropertyDescription("The StoreCluster to operate on. It must be in the same namespace.")
+    @Required
+        @JsonPropertyDescription(
+            "The StoreCluster to operate on. It must be in the same namespace.")
         @Nullable ClusterRef clusterRef,
     @Required
         @Size(max = 32)
         @Pattern("^(MoveLeader|ReplaceMember)$")
         @JsonPropertyDescription(
-            "MoveLeader transfers leadership to another voting member. ReplaceMember" + " replaces a voting member with a new member on a new volume.")
+            "MoveLeader transfers leadership to another voting member. ReplaceMember"
+                + " replaces a voting member with a new member on a new volume.")
         @Nullable String type,
     @JsonPropertyDescription("Parameters for type MoveLeader.") @Nullable MoveLeader moveLeader,
     @JsonPropertyDescription("Parameters for type ReplaceMember.")
@@ -58,12 +61,15 @@ public record StoreOperationSpec(
   public record MoveLeader(
       @Size(min = 1, max = 63)
           @JsonPropertyDescription(
-              "Name of the member that should become the leader. Default: the newest" + " healthy follower.")
+              "Name of the member that should become the leader. Default: the newest"
+                  + " healthy follower.")
           @Nullable String to) {}
 
   /// The parameters of a replacement.
   @JsonIgnoreProperties(ignoreUnknown = true)
   public record ReplaceMember(
-      @Required @Size(min = 1, max = 63) @JsonPropertyDescription("Name of the voting member to replace.")
+      @Required
+          @Size(min = 1, max = 63)
+          @JsonPropertyDescription("Name of the voting member to replace.")
           @Nullable String member) {}
 }

@@ -18,8 +18,11 @@ public record StoreOperationStatus(
     @JsonPropertyDescription("Name of the new leader, or of the member being replaced.")
         @Nullable String member,
     @JsonPropertyDescription("ID of that member, in hexadecimal.") @Nullable String memberID,
-    @JsonPropertyDescription("Time at which the operation reached the front of the queue.") @Nullable String startedAt,
-    @JsonPropertyDescription("Time at which the operation succeeded or failed.") @Nullable String completedAt,
+    @JsonPropertyDescription("Time at which the operation reached the front of the queue.")
+        @Nullable String startedAt,
+    @JsonPropertyDescription("Time at which the operation succeeded or failed.")
+        @Nullable String completedAt,
     @JsonPropertyDescription(
-            "The Ready condition is true once the operation has succeeded. Otherwise its" + " reason and message say what the operation is waiting for or why it failed.")
+            "The Ready condition is true once the operation has succeeded. Otherwise its"
+                + " reason and message say what the operation is waiting for or why it failed.")
         @Nullable List<Condition> conditions) {}

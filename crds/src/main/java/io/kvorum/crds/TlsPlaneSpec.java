@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 @ValidationRule(
     value = "(self.source == 'Secret') == has(self.secretRef)",
     message =
-        "tls secretRef: required when source is Secret, and not allowed otherwise; it" + " must name a Secret with tls.crt, tls.key and ca.crt")
+        "tls secretRef: required when source is Secret, and not allowed otherwise; it"
+            + " must name a Secret with tls.crt, tls.key and ca.crt")
 @ValidationRule(
     value = "(self.source == 'CertManager') == has(self.issuerRef)",
     message = "tls issuerRef: required when source is CertManager, and not allowed otherwise")
@@ -24,15 +25,20 @@ public record TlsPlaneSpec(
     @Default("Operator")
         @Pattern("^(Operator|CertManager|Secret|None)$")
         @JsonPropertyDescription(
-            "Where certificates come from. Operator: the operator issues and renews them" + " with its own CA. CertManager: cert-manager issues them, using issuerRef." + " Secret: you provide them in secretRef. None: traffic is not encrypted.")
+            "Where certificates come from. Operator: the operator issues and renews them"
+                + " with its own CA. CertManager: cert-manager issues them, using issuerRef."
+                + " Secret: you provide them in secretRef. None: traffic is not encrypted.")
         @Nullable String source,
-    @JsonPropertyDescription("Secret that contains tls.crt, tls.key and ca.crt. Required when source is Secret.")
+    @JsonPropertyDescription(
+            "Secret that contains tls.crt, tls.key and ca.crt. Required when source is Secret.")
         @Nullable SecretRef secretRef,
     @Pattern("^(Required|None)$")
         @JsonPropertyDescription(
-            "Whether clients must present a certificate: Required or None. It is ignored" + " for peer, where certificates are always required. Default: Required.")
+            "Whether clients must present a certificate: Required or None. It is ignored"
+                + " for peer, where certificates are always required. Default: Required.")
         @Nullable String clientAuth,
-    @JsonPropertyDescription("The cert-manager issuer. It must provide ca.crt. Required when source is CertManager.")
+    @JsonPropertyDescription(
+            "The cert-manager issuer. It must provide ca.crt. Required when source is CertManager.")
         @Nullable IssuerRef issuerRef) {
 
   /// An issuer, as cert-manager's Certificate names it.

@@ -12,11 +12,14 @@ import org.jspecify.annotations.Nullable;
 @ValidationRule(
     value = "has(oldSelf.peer) || has(oldSelf.client) || !has(self.peer) || has(self.client)",
     message =
-        "spec.tls: setting only peer would turn off client encryption; add client: {}" + " to keep it, or client: {source: None} to turn it off")
+        "spec.tls: setting only peer would turn off client encryption; add client: {}"
+            + " to keep it, or client: {source: None} to turn it off")
 public record TlsSpec(
     @JsonPropertyDescription(
-            "Mutual TLS between members. Default: enabled, with certificates issued by" + " the operator.")
+            "Mutual TLS between members. Default: enabled, with certificates issued by"
+                + " the operator.")
         @Nullable TlsPlaneSpec peer,
     @JsonPropertyDescription(
-            "TLS between clients and members. Default: enabled if spec.tls is {}," + " otherwise disabled.")
+            "TLS between clients and members. Default: enabled if spec.tls is {},"
+                + " otherwise disabled.")
         @Nullable TlsPlaneSpec client) {}

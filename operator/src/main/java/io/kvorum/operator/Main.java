@@ -1,12 +1,5 @@
 package io.kvorum.operator;
 
-import io.kvorum.operator.process.HealthServer;
-import io.kvorum.operator.process.LeaderElection;
-import io.kvorum.operator.process.OperatorOptions;
-import io.kvorum.operator.process.StartupChecks;
-import io.kvorum.operator.reconcile.ClusterReconciler;
-import io.kvorum.operator.reconcile.OperationReconciler;
-
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -19,6 +12,12 @@ import io.javaoperatorsdk.operator.processing.event.rate.LinearRateLimiter;
 import io.javaoperatorsdk.operator.processing.retry.GenericRetry;
 import io.kvorum.operator.client.KubernetesClients;
 import io.kvorum.operator.metrics.OperatorMetrics;
+import io.kvorum.operator.process.HealthServer;
+import io.kvorum.operator.process.LeaderElection;
+import io.kvorum.operator.process.OperatorOptions;
+import io.kvorum.operator.process.StartupChecks;
+import io.kvorum.operator.reconcile.ClusterReconciler;
+import io.kvorum.operator.reconcile.OperationReconciler;
 import io.kvorum.operator.store.AdminClient;
 import java.io.IOException;
 import java.security.Security;
@@ -92,11 +91,14 @@ public final class Main {
     prerequisites.check();
     boolean watchesNodes = prerequisites.mayWatchNodes();
     if (!watchesNodes) {
-      LOG.info("no permission to watch Nodes: zones are unknown, and node failures are detected late");
+      LOG.info(
+          "no permission to watch Nodes: zones are unknown, and node failures are detected late");
     }
     var leadership = new LeaderElection(client, options);
     var metrics = new OperatorMetrics(InstantSource.system());
-    var reconciler = new ClusterReconciler(client, new AdminClient(), options.reconcilerConfig(watchesNodes), metrics);
+    var reconciler =
+        new ClusterReconciler(
+            client, new AdminClient(), options.reconcilerConfig(watchesNodes), metrics);
     Operator operator = operator(client, reconciler, leadership, options, metrics);
     var started = new AtomicBoolean();
     var health = new HealthServer(options, () -> !started.get() || isAlive(operator), started::get);
@@ -147,7 +149,8 @@ public final class Main {
         .withUseSSAToPatchPrimaryResource(false);
   }
 
-  private static void configure(ControllerConfigurationOverrider<?> overrider, OperatorOptions options) {
+  private static void configure(
+      ControllerConfigurationOverrider<?> overrider, OperatorOptions options) {
     overrider
         .withRateLimiter(new LinearRateLimiter(RATE_PERIOD, PASSES_PER_PERIOD))
         .withRetry(

@@ -1,9 +1,5 @@
 package io.kvorum.operator;
 
-import io.kvorum.operator.process.LeaderElection;
-import io.kvorum.operator.process.OperatorOptions;
-import io.kvorum.operator.reconcile.ClusterReconciler;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.StatusBuilder;
@@ -24,6 +20,9 @@ import io.kvorum.operator.plan.Naming;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.process.LeaderElection;
+import io.kvorum.operator.process.OperatorOptions;
+import io.kvorum.operator.reconcile.ClusterReconciler;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.testkit.Await;
 import java.io.ByteArrayInputStream;
@@ -172,7 +171,8 @@ final class ClusterReconcilerTest {
       client.getConfiguration().setWatchReconnectInterval(200);
       before.accept(client);
       OperatorOptions options = OperatorOptions.parse(List.of("--leader-elect=false"), Map.of());
-      var reconciler = new ClusterReconciler(client, stores, options.reconcilerConfig(true), metrics);
+      var reconciler =
+          new ClusterReconciler(client, stores, options.reconcilerConfig(true), metrics);
       Operator operator =
           Main.operator(client, reconciler, new LeaderElection(client, options), options, metrics);
       operator.start();

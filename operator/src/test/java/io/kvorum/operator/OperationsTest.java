@@ -1,9 +1,5 @@
 package io.kvorum.operator;
 
-import io.kvorum.operator.process.LeaderElection;
-import io.kvorum.operator.process.OperatorOptions;
-import io.kvorum.operator.reconcile.ClusterReconciler;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -19,6 +15,9 @@ import io.kvorum.crds.StoreOperationStatus;
 import io.kvorum.operator.metrics.OperatorMetrics;
 import io.kvorum.operator.observe.OperationMapper;
 import io.kvorum.operator.plan.OperationRequest;
+import io.kvorum.operator.process.LeaderElection;
+import io.kvorum.operator.process.OperatorOptions;
+import io.kvorum.operator.reconcile.ClusterReconciler;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.testkit.Await;
 import java.time.Duration;
@@ -58,7 +57,8 @@ final class OperationsTest {
     try (var stores = new AdminClient()) {
       OperatorOptions options = OperatorOptions.parse(List.of("--leader-elect=false"), Map.of());
       var metrics = new OperatorMetrics(InstantSource.system());
-      var reconciler = new ClusterReconciler(client, stores, options.reconcilerConfig(true), metrics);
+      var reconciler =
+          new ClusterReconciler(client, stores, options.reconcilerConfig(true), metrics);
       Operator operator =
           Main.operator(client, reconciler, new LeaderElection(client, options), options, metrics);
       operator.start();

@@ -10,23 +10,23 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.operator.observe.AppliedObjects;
-import io.kvorum.operator.observe.OperationMapper;
 import io.kvorum.operator.observe.ClusterView;
+import io.kvorum.operator.observe.OperationMapper;
 import io.kvorum.operator.observe.StatusMapper;
 import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.ObservedMember;
-import io.kvorum.operator.plan.StoreMemberRecord;
 import io.kvorum.operator.plan.OperationRequest;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
+import io.kvorum.operator.plan.StoreMemberRecord;
+import io.kvorum.operator.pods.ApiRejection;
 import io.kvorum.operator.pods.ClusterObjects;
+import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.PodTemplate;
-import io.kvorum.operator.pods.ApiRejection;
-import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.StoreException;
-import io.kvorum.operator.store.AdminClient;
 import java.net.HttpURLConnection;
 import java.time.Instant;
 import java.util.Objects;
@@ -52,7 +52,8 @@ public final class StepExecutor {
   private final AppliedObjects applied;
   private final Ownership ownership;
 
-  public StepExecutor(KubernetesClient client, AdminClient stores, RecentWrites recent, AppliedObjects applied) {
+  public StepExecutor(
+      KubernetesClient client, AdminClient stores, RecentWrites recent, AppliedObjects applied) {
     this.client = client;
     this.stores = stores;
     this.recent = recent;
@@ -305,7 +306,8 @@ public final class StepExecutor {
   }
 
   /// The call goes to the member with this ID, or to the leader by its own word.
-  private StepOutcome onStore(ClusterView view, @Nullable String id, Consumer<MemberEndpoint> call) {
+  private StepOutcome onStore(
+      ClusterView view, @Nullable String id, Consumer<MemberEndpoint> call) {
     for (ObservedMember member : view.observed().members()) {
       if (member.health() instanceof MemberHealth.Up up
           && up.memberId().equals(Objects.requireNonNullElse(id, up.leaderId()))) {

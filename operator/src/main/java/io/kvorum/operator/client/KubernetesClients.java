@@ -53,7 +53,8 @@ public final class KubernetesClients {
           .withHttpClientBuilderConsumer(http -> http.sslContext(identity, trust))
           .build();
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
-      throw new KubernetesClientException("cannot read the kubeconfig's certificates: " + e.getMessage(), e);
+      throw new KubernetesClientException(
+          "cannot read the kubeconfig's certificates: " + e.getMessage(), e);
     }
   }
 

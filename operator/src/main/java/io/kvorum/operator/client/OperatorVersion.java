@@ -9,6 +9,7 @@ public final class OperatorVersion {
 
   /// The version in the jar's manifest, or `unpackaged` when running from class files.
   public static String get() {
-    return Objects.requireNonNullElse(OperatorVersion.class.getPackage().getImplementationVersion(), "unpackaged");
+    return Objects.requireNonNullElse(
+        OperatorVersion.class.getPackage().getImplementationVersion(), "unpackaged");
   }
 }

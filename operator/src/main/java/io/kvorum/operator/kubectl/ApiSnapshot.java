@@ -15,23 +15,23 @@ import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.operator.observe.AppliedObjects;
+import io.kvorum.operator.observe.MemberStatusSource;
 import io.kvorum.operator.observe.ObjectCache;
 import io.kvorum.operator.observe.Observer;
 import io.kvorum.operator.observe.OpenShift;
 import io.kvorum.operator.observe.StatusMapper;
-import io.kvorum.operator.observe.MemberStatusSource;
 import io.kvorum.operator.plan.ClusterRecord;
 import io.kvorum.operator.plan.MemberListEntry;
 import io.kvorum.operator.plan.Naming;
 import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.ReadResult;
 import io.kvorum.operator.pods.ClusterObjects;
+import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.PodPolicy;
 import io.kvorum.operator.pods.PodTemplate;
-import io.kvorum.operator.pods.ClusterSettings;
-import io.kvorum.operator.store.StatusReply;
 import io.kvorum.operator.store.AdminClient.StatusOutcome;
+import io.kvorum.operator.store.StatusReply;
 import io.kvorum.operator.tls.TlsState;
 import java.net.HttpURLConnection;
 import java.time.Clock;
@@ -94,8 +94,7 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
     if (!seen.refused().pod().contains(NO_RIGHT)) {
       return seen;
     }
-    notes.add(
-        "You have no permission to create Pods, so the new Pods were not validated.");
+    notes.add("You have no permission to create Pods, so the new Pods were not validated.");
     return new ObservedState(
         seen.now(),
         seen.clusterRecord(),
@@ -120,7 +119,8 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
     var applied = new AppliedObjects();
     for (Service wanted :
         List.of(ClusterObjects.peerService(stored), ClusterObjects.clientService(stored))) {
-      named(Service.class, PluginClient.name(wanted)).ifPresent(there -> applied.remember(wanted, there));
+      named(Service.class, PluginClient.name(wanted))
+          .ifPresent(there -> applied.remember(wanted, there));
     }
     named(PodDisruptionBudget.class, PluginClient.name(live))
         .ifPresent(there ->
@@ -133,7 +133,10 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
 
   @Override
   public Answers ask(
-      ClusterSettings settings, ClusterRecord clusterRecord, Collection<StoreMember> records, Map<String, Pod> pods) {
+      ClusterSettings settings,
+      ClusterRecord clusterRecord,
+      Collection<StoreMember> records,
+      Map<String, Pod> pods) {
     StoreClusterStatus status = live.getStatus();
     List<MemberStatus> members = StatusView.members(status);
     String leader =
@@ -162,7 +165,8 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
     }
     List<MemberListEntry> list =
         records.stream()
-            .flatMap(record -> StatusMapper.record(record).entry(PluginClient.name(record)).stream())
+            .flatMap(
+                record -> StatusMapper.record(record).entry(PluginClient.name(record)).stream())
             .toList();
     return new Answers(
         statuses,
@@ -215,7 +219,8 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
       if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN) {
         throw e;
       }
-      notes.add("You have no permission to read Nodes, so the plan ignores zones and failed nodes.");
+      notes.add(
+          "You have no permission to read Nodes, so the plan ignores zones and failed nodes.");
       knowsNodes = false;
       return Optional.empty();
     }

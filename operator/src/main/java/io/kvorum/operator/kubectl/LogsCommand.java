@@ -50,7 +50,8 @@ final class LogsCommand implements Callable<Integer> {
 
   @Option(
       names = {"-f", "--follow"},
-      description = "Stream the logs, including those of members that start later. Lines are not sorted.")
+      description =
+          "Stream the logs, including those of members that start later. Lines are not sorted.")
   boolean follow;
 
   @Option(
@@ -90,7 +91,8 @@ final class LogsCommand implements Callable<Integer> {
   private void print(StoreCluster cluster) {
     List<Pod> pods = api.objects(Pod.class, cluster);
     if (pods.isEmpty()) {
-      throw new PluginException("StoreCluster %s has no Pods".formatted(PluginClient.name(cluster)));
+      throw new PluginException(
+          "StoreCluster %s has no Pods".formatted(PluginClient.name(cluster)));
     }
     var lines = new ArrayList<Line>();
     var missing = new ArrayList<String>();
@@ -98,7 +100,8 @@ final class LogsCommand implements Callable<Integer> {
       try {
         lines.addAll(lines(pod, log(pod, tail).getLog()));
       } catch (KubernetesClientException e) {
-        missing.add("cannot read the log of %s: %s".formatted(PluginClient.name(pod), api.explain(e)));
+        missing.add(
+            "cannot read the log of %s: %s".formatted(PluginClient.name(pod), api.explain(e)));
       }
     }
     if (missing.size() == pods.size()) {

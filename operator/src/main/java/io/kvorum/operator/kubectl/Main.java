@@ -4,7 +4,6 @@ import io.kvorum.operator.client.OperatorVersion;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Objects;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -104,5 +103,4 @@ public final class Main {
             "error: %s; see %s --help".formatted(mistake.getMessage(), command.qualifiedName()));
     return 2;
   }
-
 }

@@ -36,7 +36,8 @@ final class MembersCommand implements Runnable {
     var items = new ArrayList<Item>();
     for (StoreCluster cluster : selection.clusters(api)) {
       for (MemberStatus member : StatusView.members(cluster.getStatus())) {
-        items.add(new Item(cluster.getMetadata().getNamespace(), PluginClient.name(cluster), member));
+        items.add(
+            new Item(cluster.getMetadata().getNamespace(), PluginClient.name(cluster), member));
       }
     }
     var rows = new ArrayList<List<String>>();

@@ -56,7 +56,10 @@ abstract class OperationCommand implements Callable<Integer> {
   /// `kubectl kvorum move-leader`.
   @Command(
       name = "move-leader",
-      description = {"Transfer leadership to another voting member.", "The command creates a StoreOperation."})
+      description = {
+        "Transfer leadership to another voting member.",
+        "The command creates a StoreOperation."
+      })
   static final class MoveLeader extends OperationCommand {
 
     @Parameters(
@@ -94,7 +97,9 @@ abstract class OperationCommand implements Callable<Integer> {
       name = "replace",
       description = {
         "Replace a voting member with a new member on a new volume.",
-        "The command creates a StoreOperation. A healthy member is removed only after" + " the new one has become a voter. Its volume is then deleted, unless" + " spec.storage.retention.onReplace is Retain."
+        "The command creates a StoreOperation. A healthy member is removed only after"
+            + " the new one has become a voter. Its volume is then deleted, unless"
+            + " spec.storage.retention.onReplace is Retain."
       })
   static final class Replace extends OperationCommand {
 
@@ -125,14 +130,16 @@ abstract class OperationCommand implements Callable<Integer> {
       try {
         return Duration.parse("PT" + text);
       } catch (DateTimeParseException _) {
-        throw new TypeConversionException("'%s' is not a duration such as 90s or 1h30m".formatted(text));
+        throw new TypeConversionException(
+            "'%s' is not a duration such as 90s or 1h30m".formatted(text));
       }
     }
   }
 
   static String clusterOf(String member) {
     if (!member.matches(".+-[0-9]+")) {
-      throw new PluginException(member + " is not the name of a member; kubectl kvorum members lists them");
+      throw new PluginException(
+          member + " is not the name of a member; kubectl kvorum members lists them");
     }
     return member.substring(0, member.lastIndexOf('-'));
   }
@@ -183,7 +190,8 @@ abstract class OperationCommand implements Callable<Integer> {
     while (Instant.now().isBefore(limit)) {
       StoreOperation operation = api.client().resource(created).get();
       if (operation == null) {
-        throw new PluginException("StoreOperation %s was deleted".formatted(PluginClient.name(created)));
+        throw new PluginException(
+            "StoreOperation %s was deleted".formatted(PluginClient.name(created)));
       }
       OperationRequest.Progress progress = OperationMapper.progress(operation);
       if (!progress.equals(shown) && progress.phase() != OperationRequest.Phase.FAILED) {
@@ -196,7 +204,8 @@ abstract class OperationCommand implements Callable<Integer> {
       Polling.pause();
     }
     throw new PluginException(
-        ("timed out waiting for StoreOperation %s, which is still in progress; check" + " it with kubectl kvorum status, or cancel it with kubectl delete kvo %1$s")
+        ("timed out waiting for StoreOperation %s, which is still in progress; check"
+                + " it with kubectl kvorum status, or cancel it with kubectl delete kvo %1$s")
             .formatted(PluginClient.name(created)));
   }
 

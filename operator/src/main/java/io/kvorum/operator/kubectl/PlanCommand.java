@@ -6,8 +6,8 @@ import io.kvorum.operator.plan.Forecast;
 import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.ReadResult;
 import io.kvorum.operator.plan.VolumeState;
-import io.kvorum.operator.pods.Plane;
 import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.pods.Plane;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +35,8 @@ final class PlanCommand implements Callable<Integer> {
       names = {"-f", "--filename"},
       required = true,
       paramLabel = "FILE",
-      description = "File with the edited StoreCluster, or - for standard input. Other objects are ignored.")
+      description =
+          "File with the edited StoreCluster, or - for standard input. Other objects are ignored.")
   String file = "";
 
   @Mixin private final OutputOption output = new OutputOption();
@@ -62,7 +63,8 @@ final class PlanCommand implements Callable<Integer> {
     String namespace = manifest.namespace().orElseGet(api::namespace);
     if (api.namespace != null && !api.namespace.equals(namespace)) {
       throw new PluginException(
-          "%s specifies namespace %s, but -n specifies %s".formatted(file, namespace, api.namespace));
+          "%s specifies namespace %s, but -n specifies %s"
+              .formatted(file, namespace, api.namespace));
     }
     StoreCluster live =
         api.client()
@@ -86,10 +88,15 @@ final class PlanCommand implements Callable<Integer> {
 
   /// Where the operator may do more or less than the plan says.
   private static List<String> notes(
-      @Nullable StoreClusterStatus status, ClusterSettings stored, ClusterSettings edited, ObservedState observed) {
+      @Nullable StoreClusterStatus status,
+      ClusterSettings stored,
+      ClusterSettings edited,
+      ObservedState observed) {
     var notes = new ArrayList<String>();
     if (Stream.of(Plane.values()).anyMatch(p -> !Objects.equals(stored.tls(p), edited.tls(p)))) {
-      notes.add("Certificates are rotated first. The plan omits those steps because it does" + " not read Secrets.");
+      notes.add(
+          "Certificates are rotated first. The plan omits those steps because it does"
+              + " not read Secrets.");
     }
     if (observed.members().stream()
         .anyMatch(member ->
@@ -102,7 +109,8 @@ final class PlanCommand implements Callable<Integer> {
       notes.add("The cluster has voters that the operator did not add. The plan ignores them.");
     }
     StatusView.holds(status, "Stalled", "True")
-        .ifPresent(stalled -> notes.add("The cluster is currently stalled: " + stalled.getMessage()));
+        .ifPresent(
+            stalled -> notes.add("The cluster is currently stalled: " + stalled.getMessage()));
     return notes;
   }
 }

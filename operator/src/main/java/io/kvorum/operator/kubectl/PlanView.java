@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.crds.StoreCluster;
-import io.kvorum.operator.act.EventRecorder;
 import io.kvorum.operator.plan.DataSafety;
 import io.kvorum.operator.plan.Forecast;
 import io.kvorum.operator.plan.ObservedMember;
@@ -96,7 +95,11 @@ public record PlanView(
       case PEER_SERVICE -> new Row("ApplyService", cluster + "-peer", mayFail, step.reason());
       case CLIENT_SERVICE -> new Row("ApplyService", cluster + "-client", mayFail, step.reason());
       case DISRUPTION_BUDGET ->
-          new Row("ApplyBudget", cluster, mayFail, "set the PodDisruptionBudget's minAvailable to " + step.value());
+          new Row(
+              "ApplyBudget",
+              cluster,
+              mayFail,
+              "set the PodDisruptionBudget's minAvailable to " + step.value());
       case DELETION_WAITS -> new Row("SetRetention", cluster, mayFail, step.reason());
       case BOOTSTRAP_STATE, VOLUMES_MARKED -> new Row("", "", mayFail, step.reason());
     };

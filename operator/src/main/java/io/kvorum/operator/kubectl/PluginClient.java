@@ -1,6 +1,5 @@
 package io.kvorum.operator.kubectl;
 
-import io.kvorum.operator.client.OperatorVersion;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.NamedContext;
 import io.fabric8.kubernetes.client.Config;
@@ -9,9 +8,10 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.operator.client.KubernetesClients;
+import io.kvorum.operator.client.OperatorVersion;
 import io.kvorum.operator.observe.OperationMapper;
-import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.ApiRejection;
+import io.kvorum.operator.pods.Labels;
 import java.net.HttpURLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,7 +70,8 @@ final class PluginClient implements AutoCloseable {
               .formatted(context));
     }
     if (chosen == null && System.getenv("KUBERNETES_SERVICE_HOST") == null) {
-      throw new PluginException("no kubeconfig with a current context; set KUBECONFIG or use --kubeconfig");
+      throw new PluginException(
+          "no kubeconfig with a current context; set KUBECONFIG or use --kubeconfig");
     }
     return config;
   }

@@ -1,6 +1,5 @@
 package io.kvorum.operator.kubectl;
 
-import io.kvorum.operator.client.OperatorVersion;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ContainerStatus;
@@ -14,6 +13,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.TailPrettyLoggable;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreMember;
+import io.kvorum.operator.client.OperatorVersion;
 import io.kvorum.operator.observe.OperationMapper;
 import io.kvorum.operator.plan.Naming;
 import java.io.IOException;
@@ -43,7 +43,9 @@ import picocli.CommandLine.Parameters;
     name = "report",
     description = {
       "Write a ZIP file for a bug report.",
-      "The file contains the cluster's objects, events and logs, and the operator's" + " logs. Secrets are not read. Variables and flags that look like secrets are" + " redacted."
+      "The file contains the cluster's objects, events and logs, and the operator's"
+          + " logs. Secrets are not read. Variables and flags that look like secrets are"
+          + " redacted."
     })
 final class ReportCommand implements Runnable {
 
@@ -79,7 +81,10 @@ final class ReportCommand implements Runnable {
     Instant now = Instant.now();
     collect(cluster, now);
     String time = DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss").format(now.atZone(ZoneOffset.UTC));
-    Path zip = file != null ? file : Path.of("kvorum-%s-%s.zip".formatted(PluginClient.name(cluster), time));
+    Path zip =
+        file != null
+            ? file
+            : Path.of("kvorum-%s-%s.zip".formatted(PluginClient.name(cluster), time));
     write(zip);
     out.printf("%s contains %d files. Review them before you share it.%n", zip, files.size());
     if (!missing.isEmpty()) {
@@ -107,7 +112,8 @@ final class ReportCommand implements Runnable {
         "versions.txt",
         () ->
             "kubectl kvorum %s\nKubernetes %s\n"
-                .formatted(OperatorVersion.get(), api.client().getKubernetesVersion().getGitVersion()));
+                .formatted(
+                    OperatorVersion.get(), api.client().getKubernetesVersion().getGitVersion()));
     if (!missing.isEmpty()) {
       files.put("missing.txt", String.join("\n", missing) + "\n");
     }

@@ -78,7 +78,8 @@ public record StatusView(
   private static String next(StoreCluster cluster, StoreClusterStatus status) {
     if (status.verdict() == null
         || !Objects.equals(status.observedGeneration(), cluster.getMetadata().getGeneration())) {
-      return "the operator has not seen the latest spec; if this persists, check that it" + " is running: kubectl get pods -A -l "
+      return "the operator has not seen the latest spec; if this persists, check that it"
+          + " is running: kubectl get pods -A -l "
           + OPERATOR_LABELS;
     }
     if (Boolean.TRUE.equals(cluster.getSpec().paused())) {
@@ -95,7 +96,9 @@ public record StatusView(
       case "Hibernated" ->
           "to start it, run kubectl scale kvc/%s --replicas=%d%s"
               .formatted(
-                  PluginClient.name(cluster), Math.max(1, members(status).size()), inNamespace(cluster));
+                  PluginClient.name(cluster),
+                  Math.max(1, members(status).size()),
+                  inNamespace(cluster));
       case "Down" ->
           stall.equals("DataLost")
               ? "restore a backup; do not delete the remaining volumes"
@@ -120,7 +123,8 @@ public record StatusView(
     return " -n " + cluster.getMetadata().getNamespace();
   }
 
-  private static List<String> details(StoreClusterStatus status, List<OperationRequest> operations) {
+  private static List<String> details(
+      StoreClusterStatus status, List<OperationRequest> operations) {
     Optional<Condition> trouble =
         holds(status, "Stalled", "True").or(() -> holds(status, "Degraded", "True"));
     Optional<Condition> work =

@@ -28,7 +28,8 @@ public record ClusterFigures(
   /// The reasons of `Available` while nobody can count on the cluster.
   private static final Set<String> NOT_IN_SERVICE = Set.of("Forming", "Hibernated");
 
-  public static ClusterFigures of(DesiredState desired, ClusterView view, StoreClusterStatus status) {
+  public static ClusterFigures of(
+      DesiredState desired, ClusterView view, StoreClusterStatus status) {
     long zones =
         view.observed().members().stream()
             .filter(ClusterFigures::isReadyVoter)

@@ -1,6 +1,5 @@
 package io.kvorum.operator.metrics;
 
-import io.kvorum.operator.client.OperatorVersion;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.javaoperatorsdk.operator.api.monitoring.Metrics;
 import io.javaoperatorsdk.operator.processing.Controller;
@@ -9,6 +8,7 @@ import io.kvorum.crds.OperationStatus;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.act.StepOutcome;
+import io.kvorum.operator.client.OperatorVersion;
 import io.kvorum.operator.plan.ClusterRecord;
 import io.kvorum.operator.plan.Step;
 import io.prometheus.metrics.config.EscapingScheme;
@@ -61,9 +61,15 @@ public final class OperatorMetrics implements Metrics {
   private final Counter operations =
       counter("kvorum_operator_operations_total", "Number of operations started.", "kind");
   private final Counter steps =
-      counter("kvorum_operator_steps_total", "Number of writes to Kubernetes and to the store.", "step");
+      counter(
+          "kvorum_operator_steps_total",
+          "Number of writes to Kubernetes and to the store.",
+          "step");
   private final Counter refusals =
-      counter("kvorum_operator_refusals_total", "Number of steps that failed or were rejected.", "reason");
+      counter(
+          "kvorum_operator_refusals_total",
+          "Number of steps that failed or were rejected.",
+          "reason");
 
   /// The controller of StoreClusters, once it is registered.
   private volatile @Nullable Controller<?> controller;

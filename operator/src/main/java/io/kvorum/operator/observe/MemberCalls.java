@@ -4,21 +4,21 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.StoreMember;
-import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.ClusterRecord;
+import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.MemberListEntry;
 import io.kvorum.operator.plan.Naming;
 import io.kvorum.operator.plan.ReadResult;
+import io.kvorum.operator.pods.ApiRejection;
+import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.Plane;
 import io.kvorum.operator.pods.PodTemplate;
-import io.kvorum.operator.pods.ApiRejection;
-import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.store.AdminClient;
+import io.kvorum.operator.store.AdminClient.StatusOutcome;
 import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.MemberReply;
 import io.kvorum.operator.store.StoreException;
-import io.kvorum.operator.store.AdminClient;
-import io.kvorum.operator.store.AdminClient.StatusOutcome;
 import io.kvorum.operator.tls.Secrets;
 import java.net.URI;
 import java.util.ArrayList;
@@ -44,7 +44,10 @@ public final class MemberCalls implements MemberStatusSource {
 
   @Override
   public Answers ask(
-      ClusterSettings settings, ClusterRecord clusterRecord, Collection<StoreMember> records, Map<String, Pod> pods) {
+      ClusterSettings settings,
+      ClusterRecord clusterRecord,
+      Collection<StoreMember> records,
+      Map<String, Pod> pods) {
     Naming naming = settings.naming();
     var statuses = new TreeMap<String, StatusOutcome>();
     Map<String, MemberEndpoint> endpoints = endpoints(settings, pods, statuses);
@@ -73,7 +76,8 @@ public final class MemberCalls implements MemberStatusSource {
           MemberEndpoint.Certificates tls =
               https ? secrets.read(PodTemplate.secret(pod, Plane.CLIENT)) : null;
           endpoints.put(
-              name, new MemberEndpoint(address, Naming.CLIENT_PORT, settings.naming().host(name), tls));
+              name,
+              new MemberEndpoint(address, Naming.CLIENT_PORT, settings.naming().host(name), tls));
         } catch (KubernetesClientException e) {
           silent.put(name, new StatusOutcome.Silent(ApiRejection.words(e).orElseThrow(() -> e)));
         }
@@ -84,7 +88,9 @@ public final class MemberCalls implements MemberStatusSource {
 
   /// The list from one member: the leader by its own word, or else a voter that sees one.
   private ReadResult<List<MemberReply>> list(
-      ClusterRecord clusterRecord, Map<String, StatusOutcome> statuses, Map<String, MemberEndpoint> endpoints) {
+      ClusterRecord clusterRecord,
+      Map<String, StatusOutcome> statuses,
+      Map<String, MemberEndpoint> endpoints) {
     var candidates = new ArrayList<String>();
     statuses.forEach((name, outcome) -> {
       if (Observer.health(clusterRecord, outcome) instanceof MemberHealth.Up up
@@ -127,7 +133,10 @@ public final class MemberCalls implements MemberStatusSource {
 
   /// Of a member somebody else added: asked where it says clients find it.
   private MemberHealth healthOf(
-      ClusterSettings settings, ClusterRecord clusterRecord, MemberReply entry, Collection<StoreMember> records) {
+      ClusterSettings settings,
+      ClusterRecord clusterRecord,
+      MemberReply entry,
+      Collection<StoreMember> records) {
     boolean own =
         records.stream()
             .anyMatch(m ->

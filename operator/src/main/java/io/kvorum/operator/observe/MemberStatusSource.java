@@ -6,8 +6,8 @@ import io.kvorum.operator.plan.ClusterRecord;
 import io.kvorum.operator.plan.MemberListEntry;
 import io.kvorum.operator.plan.ReadResult;
 import io.kvorum.operator.pods.ClusterSettings;
-import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.AdminClient.StatusOutcome;
+import io.kvorum.operator.store.MemberEndpoint;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -23,5 +23,8 @@ public interface MemberStatusSource {
       ReadResult<List<MemberListEntry>> list) {}
 
   Answers ask(
-      ClusterSettings settings, ClusterRecord clusterRecord, Collection<StoreMember> records, Map<String, Pod> pods);
+      ClusterSettings settings,
+      ClusterRecord clusterRecord,
+      Collection<StoreMember> records,
+      Map<String, Pod> pods);
 }

@@ -13,10 +13,10 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreMember;
-import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.ClusterRecord;
-import io.kvorum.operator.plan.ObservedMember;
+import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.Naming;
+import io.kvorum.operator.plan.ObservedMember;
 import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.ObservedState.BootstrapState;
 import io.kvorum.operator.plan.PodState;
@@ -25,10 +25,10 @@ import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
 import io.kvorum.operator.pods.ClusterObjects;
-import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.ClusterSettings;
-import io.kvorum.operator.store.StatusReply;
+import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.store.AdminClient.StatusOutcome;
+import io.kvorum.operator.store.StatusReply;
 import io.kvorum.operator.tls.TlsState;
 import java.time.Clock;
 import java.time.Instant;
@@ -73,7 +73,10 @@ public final class Observer {
 
   /// `refused` are the steps that Kubernetes refused lately.
   public ClusterView observe(
-      StoreCluster cluster, ClusterSettings settings, TlsState encryption, Map<Step, String> refused) {
+      StoreCluster cluster,
+      ClusterSettings settings,
+      TlsState encryption,
+      Map<Step, String> refused) {
     Naming naming = settings.naming();
     ClusterRecord clusterRecord = StatusMapper.clusterRecord(cluster.getStatus());
     Map<String, StoreMember> records = records(settings);
@@ -243,7 +246,8 @@ public final class Observer {
             || claim.getSpec().getVolumeName() != null);
   }
 
-  private ObservedState.Supports supports(StoreCluster cluster, ClusterSettings settings, boolean marked) {
+  private ObservedState.Supports supports(
+      StoreCluster cluster, ClusterSettings settings, boolean marked) {
     Naming naming = settings.naming();
     String namespace = naming.namespace();
     return new ObservedState.Supports(
@@ -329,10 +333,12 @@ public final class Observer {
             scheme.isEmpty() ? settings.desired().peerScheme() : Scheme.of(scheme + ":"));
       }
     }
-    return new ObservedState.Leftovers(strays, orphans, highest, earlier(settings, volumes.values()));
+    return new ObservedState.Leftovers(
+        strays, orphans, highest, earlier(settings, volumes.values()));
   }
 
-  private ObservedState.Earlier earlier(ClusterSettings settings, Collection<PersistentVolumeClaim> volumes) {
+  private ObservedState.Earlier earlier(
+      ClusterSettings settings, Collection<PersistentVolumeClaim> volumes) {
     String namespace = settings.naming().namespace();
     String cluster = settings.naming().cluster();
     List<StoreMember> records = caches.records(namespace, cluster);

@@ -1,6 +1,5 @@
 package io.kvorum.operator.observe;
 
-import io.kvorum.operator.pods.PodRevision;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Quantity;
@@ -10,10 +9,11 @@ import io.fabric8.kubernetes.client.dsl.FieldValidateable.Validation;
 import io.kvorum.operator.plan.DesiredState;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.Step;
-import io.kvorum.operator.pods.ClusterObjects;
-import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.pods.ApiRejection;
+import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.pods.PodRevision;
+import io.kvorum.operator.pods.PodTemplate;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
@@ -54,7 +54,8 @@ final class PodDryRun {
   }
 
   /// Why it is refused; empty when it is taken, or when every Pod is like it already.
-  String refusal(ClusterSettings settings, DesiredState desired, Collection<Pod> pods, Instant now) {
+  String refusal(
+      ClusterSettings settings, DesiredState desired, Collection<Pod> pods, Instant now) {
     String fault = PodTemplate.fault(settings);
     if (!fault.isEmpty()) {
       return fault;

@@ -1,7 +1,5 @@
 package io.kvorum.operator.observe;
 
-import io.kvorum.operator.pods.MemberArguments;
-import io.kvorum.operator.pods.PodRevision;
 import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
 import io.fabric8.kubernetes.api.model.ContainerStateWaiting;
@@ -11,13 +9,15 @@ import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodCondition;
 import io.kvorum.operator.plan.PodState;
-import io.kvorum.operator.plan.PodState.Phase;
 import io.kvorum.operator.plan.PodState.NodeState;
+import io.kvorum.operator.plan.PodState.Phase;
 import io.kvorum.operator.plan.PodState.Role;
 import io.kvorum.operator.plan.PodState.Trouble;
-import io.kvorum.operator.pods.Labels;
-import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.pods.Labels;
+import io.kvorum.operator.pods.MemberArguments;
+import io.kvorum.operator.pods.PodRevision;
+import io.kvorum.operator.pods.PodTemplate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -29,7 +29,8 @@ final class AdoptionRules {
                   + String.join(", ", earlier.ending())));
     }
     if (earlier.members()) {
-      return Optional.of(new Step.Inherit("adopting the running members of a previous cluster with this name"));
+      return Optional.of(
+          new Step.Inherit("adopting the running members of a previous cluster with this name"));
     }
     List<String> volumes = s.observed().existingVolumes();
     if (volumes.isEmpty() || !s.observed().members().isEmpty()) {
@@ -40,7 +41,9 @@ final class AdoptionRules {
       case UNDECIDED ->
           Optional.of(
               new Step.Wait(
-                  ("PersistentVolumeClaims %s hold data of a previous cluster with this name;" + " set spec.storage.existingVolumes to Adopt to use the data, or to Ignore to" + " start empty")
+                  ("PersistentVolumeClaims %s hold data of a previous cluster with this name;"
+                          + " set spec.storage.existingVolumes to Adopt to use the data, or to Ignore to"
+                          + " start empty")
                       .formatted(String.join(", ", volumes))));
       case ADOPT -> Optional.of(adopt(s, earlier, volumes));
     };
@@ -52,7 +55,9 @@ final class AdoptionRules {
     String reason = "spec.storage.existingVolumes is Adopt";
     if (earlier.areSeveral()) {
       return new Step.Wait(
-          ("PersistentVolumeClaims hold data of several previous clusters with this" + " name: %s; remove the label kvorum.io/cluster from those you do not want to" + " adopt")
+          ("PersistentVolumeClaims hold data of several previous clusters with this"
+                  + " name: %s; remove the label kvorum.io/cluster from those you do not want to"
+                  + " adopt")
               .formatted(
                   earlier.volumes().stream()
                       .map(each -> String.join(", ", each))

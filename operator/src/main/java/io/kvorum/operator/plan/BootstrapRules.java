@@ -13,9 +13,11 @@ final class BootstrapRules {
     }
     ObservedState.Supports there = s.observed().supports();
     if (!there.peerService() || there.bootstrapState() == ObservedState.BootstrapState.ABSENT) {
-      return Optional.of(new Step.Wait("the peer Service or the bootstrap ConfigMap cannot be created"));
+      return Optional.of(
+          new Step.Wait("the peer Service or the bootstrap ConfigMap cannot be created"));
     }
-    Optional<ObservedMember> seed = s.observed().members().stream().filter(ObservedMember::seed).findFirst();
+    Optional<ObservedMember> seed =
+        s.observed().members().stream().filter(ObservedMember::seed).findFirst();
     return Optional.of(seed.map(member -> start(s, member)).orElseGet(() -> announce(s)));
   }
 
@@ -34,7 +36,10 @@ final class BootstrapRules {
           s.clusterRecord()
               .allocate(serial)
               .begin(
-                  ClusterRecord.Kind.BOOTSTRAP_CLUSTER, name, s.observed().now(), "the cluster does not exist yet"),
+                  ClusterRecord.Kind.BOOTSTRAP_CLUSTER,
+                  name,
+                  s.observed().now(),
+                  "the cluster does not exist yet"),
           "BootstrapCluster begins with " + name);
     }
     String name = begun.get().target();
@@ -58,7 +63,8 @@ final class BootstrapRules {
       return startAgain(s, seed, "it lost its volume before the cluster was bootstrapped");
     }
     if (s.asksForAnotherSize(seed)) {
-      return startAgain(s, seed, "its unbound PersistentVolumeClaim does not match spec.storage.size");
+      return startAgain(
+          s, seed, "its unbound PersistentVolumeClaim does not match spec.storage.size");
     }
     return switch (seed.pod()) {
       case PodState.Absent() when !s.observed().refused().pod().isEmpty() ->

@@ -87,7 +87,8 @@ final class ClusterModel {
     strays = new ArrayList<>(start.leftovers().pods());
     requests = new ArrayList<>(start.requests());
     start.members().forEach(member -> parts.put(member.name(), new Part(member)));
-    if (start.membership() instanceof ReadResult.Known<List<MemberListEntry>>(List<MemberListEntry> known)) {
+    if (start.membership()
+        instanceof ReadResult.Known<List<MemberListEntry>>(List<MemberListEntry> known)) {
       list.addAll(known);
       leader = new Situation(desired, start).leader().map(listed -> listed.entry().id()).orElse("");
       start.members().stream()
@@ -120,7 +121,11 @@ final class ClusterModel {
     int voters = (int) list.stream().filter(listed -> !listed.learner()).count();
     return new Forecast.Entry(
         step,
-        list.stream().filter(l -> l.id().equals(leader)).map(MemberListEntry::name).findFirst().orElse(""),
+        list.stream()
+            .filter(l -> l.id().equals(leader))
+            .map(MemberListEntry::name)
+            .findFirst()
+            .orElse(""),
         voters == 0
             ? OptionalInt.empty()
             : OptionalInt.of(servingVoters().size() - Situation.quorum(voters)),
@@ -169,9 +174,12 @@ final class ClusterModel {
       case Step.CreatePod create -> create(create);
       case Step.DeletePod delete -> delete(delete.member());
       case Step.LabelPod label -> label(part(label.member()), label.role());
-      case Step.AddLearner add -> list.add(new MemberListEntry(add.member(), "", add.peerUrl(), true, DOWN));
+      case Step.AddLearner add ->
+          list.add(new MemberListEntry(add.member(), "", add.peerUrl(), true, DOWN));
       case Step.Promote promote ->
-          change(promote.id(), l -> new MemberListEntry(l.id(), l.name(), l.peerUrl(), false, l.health()));
+          change(
+              promote.id(),
+              l -> new MemberListEntry(l.id(), l.name(), l.peerUrl(), false, l.health()));
       case Step.UpdatePeerUrl(var _, var id, var url, var _) ->
           change(id, l -> new MemberListEntry(id, l.name(), url, l.learner(), l.health()));
       case Step.RemoveMember remove -> list.removeIf(listed -> listed.id().equals(remove.id()));
@@ -186,7 +194,10 @@ final class ClusterModel {
 
   private ObservedState.Supports with(Step.ApplySupport step) {
     Step.Support what = step.what();
-    var state = step.value() == 1 ? ObservedState.BootstrapState.NEW : ObservedState.BootstrapState.EXISTING;
+    var state =
+        step.value() == 1
+            ? ObservedState.BootstrapState.NEW
+            : ObservedState.BootstrapState.EXISTING;
     return new ObservedState.Supports(
         supports.peerService() || what == Step.Support.PEER_SERVICE,
         supports.clientService() || what == Step.Support.CLIENT_SERVICE,
@@ -218,7 +229,8 @@ final class ClusterModel {
   private void claim(String member, long bytes, boolean deleted) {
     Part part = part(member);
     String uid = Objects.requireNonNullElse(part.record.volumeUid(), member);
-    part.volume = new ReadResult.Known<>(new VolumeState.Present(uid, deleted, false, bytes, bytes));
+    part.volume =
+        new ReadResult.Known<>(new VolumeState.Present(uid, deleted, false, bytes, bytes));
   }
 
   private void create(Step.CreatePod create) {
@@ -257,7 +269,8 @@ final class ClusterModel {
       part.health = new MemberHealth.Up(listed.id(), "", listed.learner());
       cutOff.remove(part.first.name());
       change(
-          listed.id(), l -> new MemberListEntry(l.id(), part.first.name(), l.peerUrl(), l.learner(), DOWN));
+          listed.id(),
+          l -> new MemberListEntry(l.id(), part.first.name(), l.peerUrl(), l.learner(), DOWN));
     });
   }
 
@@ -312,7 +325,8 @@ final class ClusterModel {
     }
     for (Part part : parts.values()) {
       running(part)
-          .ifPresent(listed -> part.health = new MemberHealth.Up(listed.id(), leader, listed.learner()));
+          .ifPresent(
+              listed -> part.health = new MemberHealth.Up(listed.id(), leader, listed.learner()));
     }
   }
 

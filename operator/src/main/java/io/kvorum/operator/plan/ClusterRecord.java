@@ -66,6 +66,7 @@ public record ClusterRecord(
   }
 
   ClusterRecord finished() {
-    return new ClusterRecord(bootstrapped, clusterId, lastSerial, null, lastReplacement, lastOperationId);
+    return new ClusterRecord(
+        bootstrapped, clusterId, lastSerial, null, lastReplacement, lastOperationId);
   }
 }

@@ -15,13 +15,16 @@ public final class DataSafety {
     return step.copyTaken()
         .filter(member -> !othersHoldTheData(s, member) && mayHoldData(s, member))
         .map(member ->
-            ("cannot delete the volume of %s until a quorum of other members is known to" + " have the data")
+            ("cannot delete the volume of %s until a quorum of other members is known to"
+                    + " have the data")
                 .formatted(member));
   }
 
   private static boolean othersHoldTheData(Situation s, String member) {
     long others =
-        s.voters().stream().filter(listed -> listed.healthy() && !listed.name().equals(member)).count();
+        s.voters().stream()
+            .filter(listed -> listed.healthy() && !listed.name().equals(member))
+            .count();
     return s.listKnown() && others >= Situation.quorum(s.voters().size());
   }
 

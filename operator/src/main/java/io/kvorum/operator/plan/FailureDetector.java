@@ -31,7 +31,14 @@ final class FailureDetector {
 
   FailureDetector(DesiredState desired, List<ObservedMember> members) {
     this.desired = desired;
-    this.provenTemplates = members.stream().filter(ObservedMember::answers).flatMap(member -> member.pod() instanceof PodState.Present pod ? Stream.of(pod.template()) : Stream.empty()).toList();
+    this.provenTemplates =
+        members.stream()
+            .filter(ObservedMember::answers)
+            .flatMap(member ->
+                member.pod() instanceof PodState.Present pod
+                    ? Stream.of(pod.template())
+                    : Stream.empty())
+            .toList();
   }
 
   MemberDiagnosis of(ObservedMember member) {
@@ -146,7 +153,8 @@ final class FailureDetector {
           "its Pod is ready, but the operator cannot reach it");
     }
     if (pod.exitCode().orElse(0) == EXIT_BROKEN_INSTALLATION) {
-      return new MemberDiagnosis.NeedsUser("its image is missing a library that is named in its log");
+      return new MemberDiagnosis.NeedsUser(
+          "its image is missing a library that is named in its log");
     }
     if (pod.exitCode().orElse(0) == EXIT_TOO_OLD) {
       return new MemberDiagnosis.NeedsUser(

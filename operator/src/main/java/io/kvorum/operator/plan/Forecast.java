@@ -111,7 +111,8 @@ public record Forecast(List<Entry> entries, End end, String why) {
     return false;
   }
 
-  private static Forecast done(List<Entry> entries, DesiredState desired, ObservedState last, Step done) {
+  private static Forecast done(
+      List<Entry> entries, DesiredState desired, ObservedState last, Step done) {
     String refusal = last.refused().pod();
     if (desired.paused()) {
       return new Forecast(entries, End.WAITS, done.reason());
@@ -121,7 +122,8 @@ public record Forecast(List<Entry> entries, End end, String why) {
         : new Forecast(entries, End.REFUSED, refusal);
   }
 
-  private static Forecast waits(List<Entry> entries, DesiredState desired, ObservedState last, Step wait) {
+  private static Forecast waits(
+      List<Entry> entries, DesiredState desired, ObservedState last, Step wait) {
     if (wait.reason().equals(last.refused().pod())) {
       return new Forecast(entries, End.REFUSED, wait.reason());
     }

@@ -11,7 +11,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /// A weekly window, of at most a day, in which healthy members may be restarted.
-public record MaintenanceWindow(Set<DayOfWeek> days, LocalTime start, Duration duration, ZoneId zone) {
+public record MaintenanceWindow(
+    Set<DayOfWeek> days, LocalTime start, Duration duration, ZoneId zone) {
 
   /// Whether any window is open. True if there are none.
   public static boolean isOpen(List<MaintenanceWindow> windows, Instant now) {

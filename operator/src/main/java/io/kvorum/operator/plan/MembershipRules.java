@@ -59,10 +59,11 @@ final class MembershipRules {
   private static ListedMember victim(Situation s, List<ListedMember> own) {
     return own.stream()
         .min(
-            Comparator.comparing((ListedMember listed) -> !(isLeaving(s, listed) && s.mayLose(listed)))
+            Comparator.comparing(
+                    (ListedMember listed) -> !(isLeaving(s, listed) && s.mayLose(listed)))
                 .thenComparing(ListedMember::healthy)
-                .thenComparingLong(
-                    listed -> -own.stream().filter(other -> other.zone().equals(listed.zone())).count())
+                .thenComparingLong(listed ->
+                    -own.stream().filter(other -> other.zone().equals(listed.zone())).count())
                 .thenComparing(s::leads)
                 .thenComparing(listed -> !s.operationIs(Kind.REMOVE_MEMBER, listed.name()))
                 .thenComparing(Comparator.comparingInt(Situation::serial).reversed()))
@@ -85,15 +86,19 @@ final class MembershipRules {
   }
 
   private static Step tooFewWithout(ListedMember listed) {
-    return new Step.Wait("removing %s would leave too few healthy voters for a quorum".formatted(listed.name()));
+    return new Step.Wait(
+        "removing %s would leave too few healthy voters for a quorum".formatted(listed.name()));
   }
 
   static Step moveLeader(Situation s, ListedMember leader, String reason) {
     return s.successorOf(leader)
         .<Step>map(to ->
             new Step.MoveLeader(
-                leader.entry().id(), to.entry().id(), leader.name() + " is the leader and must step down: " + reason))
-        .orElseGet(() -> new Step.Wait("no healthy voter can take over leadership from " + leader.name()));
+                leader.entry().id(),
+                to.entry().id(),
+                leader.name() + " is the leader and must step down: " + reason))
+        .orElseGet(
+            () -> new Step.Wait("no healthy voter can take over leadership from " + leader.name()));
   }
 
   /// Replaces a failed voter. One that has lost its data comes first, because it need not wait for
@@ -102,7 +107,8 @@ final class MembershipRules {
     return s.ownVoters().stream()
         .filter(listed -> !listed.healthy() && due(s, listed))
         .min(
-            Comparator.comparing((ListedMember listed) -> s.diagnose(listed) instanceof MemberDiagnosis.Failed)
+            Comparator.comparing(
+                    (ListedMember listed) -> s.diagnose(listed) instanceof MemberDiagnosis.Failed)
                 .thenComparing(listed -> !s.wasReplaced(listed.name())))
         .map(listed -> replace(s, listed, diagnosisOfDue(s, listed)));
   }
@@ -136,7 +142,8 @@ final class MembershipRules {
   /// Applies `replaceAfter` and `minTimeBetweenReplacements`. The load of one replacement can make
   /// other members look dead, but not a member that was down before it began.
   private static boolean waitedLongEnough(Situation s, ListedMember listed) {
-    StoreMemberRecord.Outage outage = listed.member() == null ? null : listed.member().record().outage();
+    StoreMemberRecord.Outage outage =
+        listed.member() == null ? null : listed.member().record().outage();
     if (outage == null) {
       return false;
     }
@@ -169,7 +176,7 @@ final class MembershipRules {
           s,
           s.clusterRecord().replacing(replacement),
           Kind.REPLACE_MEMBER,
-          "replaces " + failed.name() + ": " + why);
+          "replaces " + failed.name() + " because " + why);
     }
     return Optional.of(successor.get())
         .filter(_ -> diagnosis instanceof MemberDiagnosis.Failed)
@@ -223,7 +230,11 @@ final class MembershipRules {
     return switch (next.pod()) {
       case PodState.Absent() ->
           Optional.of(
-              RepairRules.createPod(s, next, Step.StartsAs.EXISTING, "it must be running before the failed member is removed"));
+              RepairRules.createPod(
+                  s,
+                  next,
+                  Step.StartsAs.EXISTING,
+                  "it must be running before the failed member is removed"));
       case PodState.Present pod
           when !pod.terminating()
               && (s.renewable(next, pod) || pod.phase() == PodState.Phase.FINISHED) ->
@@ -233,7 +244,8 @@ final class MembershipRules {
                   && pod.phase() == PodState.Phase.RUNNING
                   && pod.trouble() == PodState.Trouble.NONE
               ? Optional.empty()
-              : Optional.of(new Step.Wait(name + " must start before the failed member is removed"));
+              : Optional.of(
+                  new Step.Wait(name + " must start before the failed member is removed"));
     };
   }
 
@@ -259,7 +271,11 @@ final class MembershipRules {
       return Optional.of(promoteOrRemove(s, learner, learner.member()));
     }
     return s.ownVoters().size() < s.wanted()
-        ? Optional.of(new Step.Wait("learner " + learner.name() + " was not added by the operator and blocks new members"))
+        ? Optional.of(
+            new Step.Wait(
+                "learner "
+                    + learner.name()
+                    + " was not added by the operator and blocks new members"))
         : Optional.empty();
   }
 
@@ -280,7 +296,8 @@ final class MembershipRules {
     }
     int votersAfter = s.voters().size() + 1;
     if (s.healthyVoters() + 1 < Situation.quorum(votersAfter)) {
-      return new Step.Wait("promoting " + learner.name() + " would leave too few healthy voters for a quorum");
+      return new Step.Wait(
+          "promoting " + learner.name() + " would leave too few healthy voters for a quorum");
     }
     return joining(
         s,
@@ -324,7 +341,8 @@ final class MembershipRules {
   /// Two learners share the operation of either.
   private static boolean isJoining(Situation s, String name) {
     return s.operationIs(Kind.REPLACE_MEMBER, name)
-        || s.listedMembers().stream().anyMatch(listed -> s.operationIs(Kind.ADD_MEMBER, listed.name()));
+        || s.listedMembers().stream()
+            .anyMatch(listed -> s.operationIs(Kind.ADD_MEMBER, listed.name()));
   }
 
   /// Starts nothing new while any voter is unhealthy.
@@ -373,14 +391,16 @@ final class MembershipRules {
 
   private static String count(Situation s) {
     int members = s.ownVoters().size();
-    return "the cluster has %d %s and should have %d".formatted(members, members == 1 ? "member" : "members", s.size());
+    return "the cluster has %d %s and should have %d"
+        .formatted(members, members == 1 ? "member" : "members", s.size());
   }
 
   private static String whyAdd(Situation s) {
     return s.leaving()
         .map(listed ->
             s.isToBeReplaced(listed)
-                ? "replaces %s, as requested by %s".formatted(listed.name(), OperationRules.requester(s))
+                ? "replaces %s, as requested by %s"
+                    .formatted(listed.name(), OperationRules.requester(s))
                 : "replaces %s, whose volume is being deleted".formatted(listed.name()))
         .orElseGet(() -> count(s));
   }

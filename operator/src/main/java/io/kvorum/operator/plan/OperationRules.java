@@ -41,7 +41,9 @@ final class OperationRules {
     }
     if (s.desired().paused()) {
       return request.runs()
-          ? request.progress().to(Phase.RUNNING, "Paused", "the operation resumes when spec.paused is false")
+          ? request
+              .progress()
+              .to(Phase.RUNNING, "Paused", "the operation resumes when spec.paused is false")
           : failed(request, "Paused", "the cluster is paused; set its spec.paused to false first");
     }
     OperationRequest first = s.request().orElseThrow();
@@ -72,7 +74,11 @@ final class OperationRules {
       return s.leader()
           .flatMap(s::successorOf)
           .map(listed -> running(request, listed.name(), listed.entry().id()))
-          .orElseGet(() -> failed(request, "NoOtherVoter", "there is no other healthy voter to transfer leadership to"));
+          .orElseGet(() ->
+              failed(
+                  request,
+                  "NoOtherVoter",
+                  "there is no other healthy voter to transfer leadership to"));
     }
     return s.listedMembers().stream()
         .filter(listed -> listed.member() != null && listed.name().equals(request.member()))
@@ -96,9 +102,12 @@ final class OperationRules {
     List<ListedMember> unhealthy = s.voters().stream().filter(voter -> !voter.healthy()).toList();
     String obstacle =
         switch (request.type()) {
-          case MOVE_LEADER -> listed.healthy() ? "" : listed.name() + " is unhealthy and cannot become the leader";
+          case MOVE_LEADER ->
+              listed.healthy() ? "" : listed.name() + " is unhealthy and cannot become the leader";
           case REPLACE_MEMBER ->
-              !listed.healthy() || unhealthy.isEmpty() ? "" : healthyAndNot(listed.name(), unhealthy.getFirst());
+              !listed.healthy() || unhealthy.isEmpty()
+                  ? ""
+                  : healthyAndNot(listed.name(), unhealthy.getFirst());
         };
     return obstacle.isEmpty()
         ? running(request, listed.name(), listed.entry().id())
@@ -132,13 +141,15 @@ final class OperationRules {
   /// member needs repair.
   private static Progress followReplacement(Situation s, OperationRequest request) {
     Progress now = request.progress();
-    Optional<ListedMember> down = s.voters().stream().filter(voter -> isDownForLong(s, voter)).findFirst();
+    Optional<ListedMember> down =
+        s.voters().stream().filter(voter -> isDownForLong(s, voter)).findFirst();
     if (down.isPresent() && s.requested(request.type()).filter(ListedMember::healthy).isPresent()) {
       return failed(request, "MemberUnhealthy", healthyAndNot(now.member(), down.get()));
     }
     boolean done =
         s.listKnown()
-            && s.listedMembers().stream().noneMatch(listed -> listed.entry().id().equals(now.memberId()))
+            && s.listedMembers().stream()
+                .noneMatch(listed -> listed.entry().id().equals(now.memberId()))
             && s.observed().members().stream()
                 .noneMatch(member -> now.memberId().equals(member.record().memberId()))
             && s.ownVoters().size() >= s.size();
@@ -151,14 +162,16 @@ final class OperationRules {
   }
 
   private static boolean isDownForLong(Situation s, ListedMember voter) {
-    StoreMemberRecord.Outage outage = voter.member() == null ? null : voter.member().record().outage();
+    StoreMemberRecord.Outage outage =
+        voter.member() == null ? null : voter.member().record().outage();
     return !voter.healthy()
         && outage != null
         && s.observed().now().isAfter(outage.since().plus(WAIT_LIMIT));
   }
 
   private static String healthyAndNot(String healthy, ListedMember other) {
-    return ("cannot replace the healthy member %s while %s is unhealthy; fix or replace" + " that member first")
+    return ("cannot replace the healthy member %s while %s is unhealthy; fix or replace"
+            + " that member first")
         .formatted(healthy, other.name());
   }
 
@@ -178,7 +191,8 @@ final class OperationRules {
     return "StoreOperation " + s.request().orElseThrow().name();
   }
 
-  private static Progress waitOrFail(Situation s, OperationRequest request, String reason, String message) {
+  private static Progress waitOrFail(
+      Situation s, OperationRequest request, String reason, String message) {
     return isOlderThan(s, request, WAIT_LIMIT)
         ? failed(request, reason, message)
         : request.progress().to(Phase.WAITING, reason, message);
@@ -195,6 +209,9 @@ final class OperationRules {
   }
 
   private static String names(List<ListedMember> listedMembers) {
-    return listedMembers.stream().map(ListedMember::name).sorted().collect(Collectors.joining(", "));
+    return listedMembers.stream()
+        .map(ListedMember::name)
+        .sorted()
+        .collect(Collectors.joining(", "));
   }
 }

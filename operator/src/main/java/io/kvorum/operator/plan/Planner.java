@@ -99,13 +99,20 @@ public final class Planner {
     var missing = new ArrayList<Step>();
     ObservedState.Supports there = s.observed().supports();
     if (!there.peerService()) {
-      missing.add(support(Step.Support.PEER_SERVICE, 0, "members need the peer Service to reach each other"));
+      missing.add(
+          support(
+              Step.Support.PEER_SERVICE, 0, "members need the peer Service to reach each other"));
     }
     if (!there.clientService()) {
-      missing.add(support(Step.Support.CLIENT_SERVICE, 0, "clients need the client Service to reach the members"));
+      missing.add(
+          support(
+              Step.Support.CLIENT_SERVICE,
+              0,
+              "clients need the client Service to reach the members"));
     }
     boolean formed = s.clusterRecord().bootstrapped() || s.wasFormedBefore();
-    var wantedState = formed ? ObservedState.BootstrapState.EXISTING : ObservedState.BootstrapState.NEW;
+    var wantedState =
+        formed ? ObservedState.BootstrapState.EXISTING : ObservedState.BootstrapState.NEW;
     if (there.bootstrapState() != wantedState) {
       missing.add(
           support(
@@ -126,7 +133,11 @@ public final class Planner {
     ObservedState.Supports there = s.observed().supports();
     var steps = new ArrayList<Step>();
     if (!there.volumesMarked()) {
-      steps.add(support(Step.Support.VOLUMES_MARKED, 0, "volumes must have the cluster's labels and no owner reference"));
+      steps.add(
+          support(
+              Step.Support.VOLUMES_MARKED,
+              0,
+              "volumes must have the cluster's labels and no owner reference"));
     }
     // The finalizer is the last protection of a volume that has an owner.
     if (keeps ? there.deletionWaits() && there.volumesMarked() : !there.deletionWaits()) {
@@ -134,7 +145,9 @@ public final class Planner {
           support(
               Step.Support.DELETION_WAITS,
               keeps ? 0 : 1,
-              keeps ? "volumes are kept when the cluster is deleted" : "volumes are deleted with the cluster"));
+              keeps
+                  ? "volumes are kept when the cluster is deleted"
+                  : "volumes are deleted with the cluster"));
     }
     return steps.stream();
   }
@@ -151,7 +164,9 @@ public final class Planner {
         ? Optional.empty()
         : Optional.of(
             support(
-                Step.Support.DISRUPTION_BUDGET, wanted, "set the minimum number of voters that must stay available during a drain"));
+                Step.Support.DISRUPTION_BUDGET,
+                wanted,
+                "set the minimum number of voters that must stay available during a drain"));
   }
 
   /// Whether missing voters are about to join. A drain does not wait for those that cannot, unless
@@ -169,7 +184,8 @@ public final class Planner {
   }
 
   private static Optional<Step> listAndQuorum(Situation s) {
-    if (s.observed().membership() instanceof ReadResult.Unknown<List<MemberListEntry>>(String why)) {
+    if (s.observed().membership()
+        instanceof ReadResult.Unknown<List<MemberListEntry>>(String why)) {
       return Optional.of(new Step.Wait("cannot read the member list: " + why));
     }
     if (!s.hasQuorum()) {

@@ -19,7 +19,8 @@ final class RecordRules {
     }
     if (s.clusterRecord().clusterId() == null && s.listKnown()) {
       return Stream.of(
-          new Step.SaveClusterRecord(s.formed(s.observed().clusterId()), "recording the cluster ID"));
+          new Step.SaveClusterRecord(
+              s.formed(s.observed().clusterId()), "recording the cluster ID"));
     }
     // The end of an outage is first: the next one must not count from its beginning.
     return s.observed().members().stream()
@@ -50,7 +51,8 @@ final class RecordRules {
     String id = old.memberId() == null && listed != null ? listed.entry().id() : old.memberId();
     String volume = old.volumeUid() == null ? volumeUid(member) : old.volumeUid();
     if (!s.listKnown()) {
-      return new StoreMemberRecord(old.phase(), old.peerUrl(), id, volume, old.outage(), old.reason());
+      return new StoreMemberRecord(
+          old.phase(), old.peerUrl(), id, volume, old.outage(), old.reason());
     }
     if (listed == null) {
       Phase phase = id == null ? Phase.JOINING : Phase.GONE;
@@ -64,7 +66,8 @@ final class RecordRules {
     return voter(s, listed, member, new StoreMemberRecord(Phase.VOTER, url, id, volume, null, ""));
   }
 
-  private static StoreMemberRecord voter(Situation s, ListedMember listed, ObservedMember member, StoreMemberRecord whenHealthy) {
+  private static StoreMemberRecord voter(
+      Situation s, ListedMember listed, ObservedMember member, StoreMemberRecord whenHealthy) {
     StoreMemberRecord.Outage before = member.record().outage();
     if (listed.healthy() || s.hibernates() || (before == null && !isDown(member))) {
       return whenHealthy;
@@ -150,7 +153,7 @@ final class RecordRules {
   }
 
   private static boolean keepsVolume(Situation s, ObservedMember member) {
-    return s.wasReplaced(member.name())
+    return (s.wasReplaced(member.name()) || s.isAskedToLeave(member.name()))
         ? s.desired().retention().keepOnReplace()
         : s.desired().retention().keepOnScaleDown();
   }
@@ -181,9 +184,10 @@ final class RecordRules {
   private static Stream<Step> strays(Situation s) {
     return s.observed().leftovers().pods().stream()
         .filter(stray -> !stray.terminating())
-        .filter(stray -> s.listedMembers().stream().noneMatch(listed -> hasName(s, listed, stray.name())))
-        .map(
-            stray -> new Step.DeletePod(stray.name(), stray.uid(), true, "the Pod belongs to no member"));
+        .filter(stray ->
+            s.listedMembers().stream().noneMatch(listed -> hasName(s, listed, stray.name())))
+        .map(stray ->
+            new Step.DeletePod(stray.name(), stray.uid(), true, "the Pod belongs to no member"));
   }
 
   private static boolean hasName(Situation s, ListedMember listed, String name) {

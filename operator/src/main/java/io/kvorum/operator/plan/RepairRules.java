@@ -21,7 +21,8 @@ final class RepairRules {
     }
     if (s.operation().isPresent()) {
       return Stream.of(
-          new Step.SaveClusterRecord(s.clusterRecord().finished(), "spec.replicas is 0, so the operation is cancelled"));
+          new Step.SaveClusterRecord(
+              s.clusterRecord().finished(), "spec.replicas is 0, so the operation is cancelled"));
     }
     Stream<Step> pods = s.observed().members().stream().flatMap(RepairRules::stopPod);
     return Stream.concat(pods, Stream.of(new Step.Done("spec.replicas is 0")));
@@ -45,7 +46,8 @@ final class RepairRules {
   private static boolean belongs(Situation s, ObservedMember member) {
     boolean announced =
         member.record().memberId() != null
-            || (s.clusterRecord().bootstrapped() && (member.seed() || s.clusterRecord().clusterId() == null));
+            || (s.clusterRecord().bootstrapped()
+                && (member.seed() || s.clusterRecord().clusterId() == null));
     return announced && member.record().phase() != StoreMemberRecord.Phase.GONE;
   }
 
@@ -81,7 +83,8 @@ final class RepairRules {
     };
   }
 
-  private static Optional<Step> repairPod(Situation s, ObservedMember member, PodState.Present pod) {
+  private static Optional<Step> repairPod(
+      Situation s, ObservedMember member, PodState.Present pod) {
     if (pod.terminating()) {
       return Optional.empty();
     }
@@ -133,7 +136,9 @@ final class RepairRules {
   /// members. A wiped member needs the list too, to learn from the others that it was wiped.
   private static boolean cannotJoin(Situation s, ListedMember listed, PodState.Present pod) {
     Set<String> peerUrls =
-        s.listedMembers().stream().map(other -> other.entry().peerUrl()).collect(Collectors.toSet());
+        s.listedMembers().stream()
+            .map(other -> other.entry().peerUrl())
+            .collect(Collectors.toSet());
     boolean givesUp =
         pod.exitCode().orElse(0) == 1
             && s.observed().refused().pod().isEmpty()
@@ -149,7 +154,9 @@ final class RepairRules {
   static Step createPod(Situation s, ObservedMember member, Step.StartsAs startsAs, String reason) {
     ListedMember listed = s.listingOf(member);
     boolean votes =
-        listed == null ? member.seed() || member.record().phase().votes() : !listed.entry().learner();
+        listed == null
+            ? member.seed() || member.record().phase().votes()
+            : !listed.entry().learner();
     return new Step.CreatePod(
         member.name(),
         startsAs,

@@ -84,7 +84,8 @@ final class Situation {
   /// Whether the cluster hibernates. It does not while deleting a Pod would delete its volume: that
   /// member is replaced first.
   boolean hibernates() {
-    return desired.replicas() == 0 && observed.members().stream().noneMatch(DataSafety::losesVolumeWithPod);
+    return desired.replicas() == 0
+        && observed.members().stream().noneMatch(DataSafety::losesVolumeWithPod);
   }
 
   /// The target number of members. With `replicas: 0` it is the current number rounded down to an
@@ -97,7 +98,10 @@ final class Situation {
   /// that a StoreOperation names.
   Optional<ListedMember> leaving() {
     return ownVoters().stream()
-        .filter(listed -> listed.healthy() && listed.member() != null && DataSafety.losesVolumeWithPod(listed.member()))
+        .filter(listed ->
+            listed.healthy()
+                && listed.member() != null
+                && DataSafety.losesVolumeWithPod(listed.member()))
         .findFirst()
         .or(() -> requested(OperationRequest.Type.REPLACE_MEMBER));
   }
@@ -105,7 +109,10 @@ final class Situation {
   /// The request whose turn it is: the one that runs, else the oldest.
   Optional<OperationRequest> request() {
     List<OperationRequest> all = observed.requests();
-    return all.stream().filter(OperationRequest::runs).findFirst().or(() -> all.stream().findFirst());
+    return all.stream()
+        .filter(OperationRequest::runs)
+        .findFirst()
+        .or(() -> all.stream().findFirst());
   }
 
   /// The voter that the running request is about, if it is of this type.
@@ -181,7 +188,8 @@ final class Situation {
         .filter(ListedMember::healthy)
         .map(listed -> ((MemberHealth.Up) listed.health()).leaderId())
         .findFirst()
-        .flatMap(id -> voters().stream().filter(listed -> listed.entry().id().equals(id)).findFirst());
+        .flatMap(
+            id -> voters().stream().filter(listed -> listed.entry().id().equals(id)).findFirst());
   }
 
   boolean leads(ListedMember listed) {
@@ -192,7 +200,9 @@ final class Situation {
   Optional<ListedMember> successorOf(ListedMember leader) {
     return voters().stream()
         .filter(listed -> listed.healthy() && !listed.equals(leader))
-        .max(Comparator.comparingInt(Situation::serial).thenComparing(listed -> listed.entry().id()));
+        .max(
+            Comparator.comparingInt(Situation::serial)
+                .thenComparing(listed -> listed.entry().id()));
   }
 
   static int serial(ListedMember listed) {
@@ -206,7 +216,8 @@ final class Situation {
   /// Why the voter is unhealthy, and whether it may be replaced.
   MemberDiagnosis diagnose(ListedMember listed) {
     return listed.member() == null
-        ? new MemberDiagnosis.NeverReplaced("it was not added by the operator and is not responding")
+        ? new MemberDiagnosis.NeverReplaced(
+            "it was not added by the operator and is not responding")
         : failureDetector().of(listed.member());
   }
 
@@ -263,6 +274,13 @@ final class Situation {
     return observed.members().stream().filter(m -> m.name().equals(name)).findFirst().orElse(null);
   }
 
+  /// Whether a StoreOperation asks to replace the member. Unlike `wasReplaced`, this still holds
+  /// after a later replacement has overwritten `lastReplacement`.
+  boolean isAskedToLeave(String name) {
+    return observed.requests().stream()
+        .anyMatch(r -> r.type() == OperationRequest.Type.REPLACE_MEMBER && r.member().equals(name));
+  }
+
   /// Whether the latest replacement was, or is, that of this member.
   boolean wasReplaced(String name) {
     ClusterRecord.Replacement latest = clusterRecord().lastReplacement();
@@ -280,7 +298,8 @@ final class Situation {
 
   Step begin(ClusterRecord.Kind kind, String target, String reason) {
     return new Step.SaveClusterRecord(
-        clusterRecord().begin(kind, target, observed.now(), reason), kind.text() + " begins: " + reason);
+        clusterRecord().begin(kind, target, observed.now(), reason),
+        kind.text() + " begins: " + reason);
   }
 
   Step createVolume(ObservedMember member) {

@@ -24,7 +24,9 @@ public record Stall(String reason, String why, Optional<ObservedMember> member) 
     List<ObservedMember> voters =
         s.observed().members().stream().filter(m -> m.record().phase().votes()).toList();
     List<ObservedMember> lost =
-        voters.stream().filter(m -> s.failureDetector().of(m) instanceof MemberDiagnosis.DataGone).toList();
+        voters.stream()
+            .filter(m -> s.failureDetector().of(m) instanceof MemberDiagnosis.DataGone)
+            .toList();
     if (s.listKnown()
         || lost.isEmpty()
         || voters.size() - lost.size() >= Situation.quorum(voters.size())) {
@@ -74,12 +76,14 @@ public record Stall(String reason, String why, Optional<ObservedMember> member) 
     return s.listedMembers().stream()
         .filter(listed -> listed.member() == null)
         .filter(listed -> s.naming().serialOfPeerUrl(listed.entry().peerUrl()).isEmpty())
-        .filter(listed -> listed.entry().learner() ? s.ownVoters().size() < s.wanted() : !listed.healthy())
+        .filter(listed ->
+            listed.entry().learner() ? s.ownVoters().size() < s.wanted() : !listed.healthy())
         .findFirst()
         .map(listed ->
             new Stall(
                 "ForeignMember",
-                ("member %s was not added by the operator and %s; to remove it, run etcdctl" + " member remove %s")
+                ("member %s was not added by the operator and %s; to remove it, run etcdctl"
+                        + " member remove %s")
                     .formatted(
                         listed.name(),
                         listed.entry().learner() ? "is still a learner" : "is not responding",

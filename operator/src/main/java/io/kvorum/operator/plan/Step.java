@@ -16,8 +16,10 @@ public sealed interface Step {
   /// The reason of the Kubernetes Event for this step; empty for bookkeeping, which gets none.
   default String eventReason() {
     return switch (this) {
-      case Inherit _, CreatePod _, DeletePod _, DeleteVolume _, GrowVolume _ -> getClass().getSimpleName();
-      case AddLearner _, Promote _, MoveLeader _, RemoveMember _, UpdatePeerUrl _ -> getClass().getSimpleName();
+      case Inherit _, CreatePod _, DeletePod _, DeleteVolume _, GrowVolume _ ->
+          getClass().getSimpleName();
+      case AddLearner _, Promote _, MoveLeader _, RemoveMember _, UpdatePeerUrl _ ->
+          getClass().getSimpleName();
       case ApplySupport _, SaveClusterRecord _, SaveRequest _, CreateRecord _, SaveRecord _ -> "";
       case DeleteRecord _, CreateVolume _, LabelPod _, Wait _, Done _ -> "";
     };
@@ -72,7 +74,8 @@ public sealed interface Step {
       implements Step {}
 
   /// Written only over the record it was decided on.
-  record SaveRecord(String member, StoreMemberRecord before, StoreMemberRecord record, String reason)
+  record SaveRecord(
+      String member, StoreMemberRecord before, StoreMemberRecord record, String reason)
       implements Step {}
 
   record DeleteRecord(String member, String reason) implements Step {}

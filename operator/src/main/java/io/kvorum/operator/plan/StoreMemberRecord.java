@@ -27,7 +27,9 @@ public record StoreMemberRecord(
     boolean learner = phase == Phase.LEARNER;
     return Optional.ofNullable(memberId)
         .filter(_ -> learner || phase.votes())
-        .map(id -> new MemberListEntry(id, name, peerUrl, learner, new MemberHealth.Silent("it was not asked")));
+        .map(id ->
+            new MemberListEntry(
+                id, name, peerUrl, learner, new MemberHealth.Silent("it was not asked")));
   }
 
   /// A period in which every observation found the member down. It restarts after a gap between

@@ -18,7 +18,8 @@ final class UpdateRules {
   /// or it would take the capacity of a restarting voter. With fewer than three voters the update
   /// waits, because a restart would lose the quorum.
   static Optional<Step> renewBeforeGrowth(Situation s) {
-    List<ListedMember> learners = s.learners().stream().filter(listed -> listed.member() != null).toList();
+    List<ListedMember> learners =
+        s.learners().stream().filter(listed -> listed.member() != null).toList();
     boolean noRoom =
         learners.stream().anyMatch(UpdateRules::isUnschedulable)
             || s.observed().refused().steps().keySet().stream()
@@ -57,7 +58,8 @@ final class UpdateRules {
       return renewsOne ? settled(s) : Optional.empty();
     }
     ListedMember next = chosen(s, behind);
-    boolean mayBegin = MaintenanceWindow.isOpen(s.desired().maintenanceWindows(), s.observed().now());
+    boolean mayBegin =
+        MaintenanceWindow.isOpen(s.desired().maintenanceWindows(), s.observed().now());
     return mayBegin || s.operationIs(Kind.UPDATE_MEMBER, next.name())
         ? Optional.of(renew(s, next))
         : Optional.empty();
@@ -77,7 +79,8 @@ final class UpdateRules {
 
   /// The member whose renewal is under way is healthy again before another one's begins.
   private static boolean waitsForOther(Situation s, boolean renewsOne) {
-    return renewsOne && s.voters().stream().anyMatch(listed -> !listed.healthy() && !outdated(s, listed));
+    return renewsOne
+        && s.voters().stream().anyMatch(listed -> !listed.healthy() && !outdated(s, listed));
   }
 
   private static Optional<Step> settled(Situation s) {
@@ -112,16 +115,20 @@ final class UpdateRules {
   }
 
   private static Step renew(Situation s, ListedMember listed) {
-    String reason = outdated(s, listed) ? "its Pod spec has changed" : "its peer URL changes to https";
+    String reason =
+        outdated(s, listed) ? "its Pod spec has changed" : "its peer URL changes to https";
     if (s.voters().size() > 2 && !canRestart(s, listed)) {
-      return new Step.Wait("restarting " + listed.name() + " would leave too few healthy voters for a quorum");
+      return new Step.Wait(
+          "restarting " + listed.name() + " would leave too few healthy voters for a quorum");
     }
-    Optional<ListedMember> unready = s.ownVoters().stream().filter(other -> !other.ready()).findFirst();
+    Optional<ListedMember> unready =
+        s.ownVoters().stream().filter(other -> !other.ready()).findFirst();
     if (listed.ready() && unready.isPresent()) {
       return new Step.Wait("the Pod of " + unready.get().name() + " is not ready");
     }
     boolean canHandOver = s.leads(listed) && s.voters().size() > 1;
-    Step step = canHandOver ? MembershipRules.moveLeader(s, listed, reason) : change(s, listed, reason);
+    Step step =
+        canHandOver ? MembershipRules.moveLeader(s, listed, reason) : change(s, listed, reason);
     return s.within(Kind.UPDATE_MEMBER, listed.name(), reason, step);
   }
 

@@ -1,46 +1,18 @@
 package io.kvorum.operator.pods;
 
-import io.kvorum.crds.AutoCompactionSpec;
-import io.kvorum.crds.ConfigSpec;
-import java.time.Duration;
-import java.util.Locale;
-import com.fasterxml.jackson.databind.JsonNode;
-import io.fabric8.kubernetes.api.model.Affinity;
-import io.fabric8.kubernetes.api.model.AffinityBuilder;
-import io.fabric8.kubernetes.api.model.Container;
-import io.fabric8.kubernetes.api.model.ContainerBuilder;
 import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.EnvVarBuilder;
-import io.fabric8.kubernetes.api.model.KeyToPath;
-import io.fabric8.kubernetes.api.model.LabelSelectorRequirement;
-import io.fabric8.kubernetes.api.model.LocalObjectReference;
-import io.fabric8.kubernetes.api.model.ObjectMeta;
-import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
-import io.fabric8.kubernetes.api.model.PodBuilder;
-import io.fabric8.kubernetes.api.model.PodSecurityContext;
-import io.fabric8.kubernetes.api.model.PodSecurityContextBuilder;
-import io.fabric8.kubernetes.api.model.Probe;
-import io.fabric8.kubernetes.api.model.ProbeBuilder;
-import io.fabric8.kubernetes.api.model.TopologySpreadConstraint;
-import io.fabric8.kubernetes.api.model.TopologySpreadConstraintBuilder;
-import io.fabric8.kubernetes.api.model.Volume;
-import io.fabric8.kubernetes.api.model.VolumeBuilder;
-import io.fabric8.kubernetes.api.model.VolumeMount;
-import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
-import io.kvorum.crds.PodTemplateSpec;
+import io.kvorum.crds.AutoCompactionSpec;
+import io.kvorum.crds.ConfigSpec;
 import io.kvorum.crds.TlsPlaneSpec;
-import io.kvorum.crds.TlsSpec;
 import io.kvorum.operator.plan.Naming;
-import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
-import java.util.TreeMap;
+import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -122,7 +94,9 @@ public final class MemberArguments {
   }
 
   private static @Nullable String millis(@Nullable String duration) {
-    return duration == null ? null : Long.toString(ClusterSettings.duration(duration, Duration.ZERO).toMillis());
+    return duration == null
+        ? null
+        : Long.toString(ClusterSettings.duration(duration, Duration.ZERO).toMillis());
   }
 
   /// A member whose peer URL is about to say https listens for that already. Upstream etcd can't do

@@ -1,44 +1,12 @@
 package io.kvorum.operator.pods;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import io.fabric8.kubernetes.api.model.Affinity;
-import io.fabric8.kubernetes.api.model.AffinityBuilder;
-import io.fabric8.kubernetes.api.model.Container;
-import io.fabric8.kubernetes.api.model.ContainerBuilder;
-import io.fabric8.kubernetes.api.model.EnvVar;
-import io.fabric8.kubernetes.api.model.EnvVarBuilder;
-import io.fabric8.kubernetes.api.model.KeyToPath;
-import io.fabric8.kubernetes.api.model.LabelSelectorRequirement;
-import io.fabric8.kubernetes.api.model.LocalObjectReference;
-import io.fabric8.kubernetes.api.model.ObjectMeta;
-import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
-import io.fabric8.kubernetes.api.model.PodBuilder;
-import io.fabric8.kubernetes.api.model.PodSecurityContext;
-import io.fabric8.kubernetes.api.model.PodSecurityContextBuilder;
-import io.fabric8.kubernetes.api.model.Probe;
-import io.fabric8.kubernetes.api.model.ProbeBuilder;
-import io.fabric8.kubernetes.api.model.TopologySpreadConstraint;
-import io.fabric8.kubernetes.api.model.TopologySpreadConstraintBuilder;
-import io.fabric8.kubernetes.api.model.Volume;
-import io.fabric8.kubernetes.api.model.VolumeBuilder;
-import io.fabric8.kubernetes.api.model.VolumeMount;
-import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
-import io.kvorum.crds.PodTemplateSpec;
 import io.kvorum.crds.TlsPlaneSpec;
 import io.kvorum.crds.TlsSpec;
-import io.kvorum.operator.plan.Naming;
-import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.Scheme;
-import io.kvorum.operator.plan.Step;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether a Pod is up to date, by the hashes in its annotations.
@@ -81,13 +49,15 @@ public final class PodRevision {
   }
 
   /// What identifies the part of the spec that shapes Pods.
-  private static String specHash(ClusterSettings settings, Scheme peerScheme, @Nullable TlsSpec tls) {
+  private static String specHash(
+      ClusterSettings settings, Scheme peerScheme, @Nullable TlsSpec tls) {
     return ContentHash.hash(List.of(peerScheme, settings.specOfPods(tls)));
   }
 
   /// What identifies the Pod of any member of the cluster, apart from who it is and whom it knows.
   static String hash(ClusterSettings settings, Scheme peerScheme) {
-    return ContentHash.hash(new PodTemplate(settings, peerScheme).build(PodTemplate.placeholderPod(peerScheme), ""));
+    return ContentHash.hash(
+        new PodTemplate(settings, peerScheme).build(PodTemplate.placeholderPod(peerScheme), ""));
   }
 
   /// The value of the annotation [Labels#SPEC] for a new Pod.

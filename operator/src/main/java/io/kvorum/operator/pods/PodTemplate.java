@@ -5,8 +5,6 @@ import io.fabric8.kubernetes.api.model.Affinity;
 import io.fabric8.kubernetes.api.model.AffinityBuilder;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerBuilder;
-import io.fabric8.kubernetes.api.model.EnvVar;
-import io.fabric8.kubernetes.api.model.EnvVarBuilder;
 import io.fabric8.kubernetes.api.model.KeyToPath;
 import io.fabric8.kubernetes.api.model.LabelSelectorRequirement;
 import io.fabric8.kubernetes.api.model.LocalObjectReference;
@@ -16,8 +14,6 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.PodSecurityContext;
 import io.fabric8.kubernetes.api.model.PodSecurityContextBuilder;
-import io.fabric8.kubernetes.api.model.Probe;
-import io.fabric8.kubernetes.api.model.ProbeBuilder;
 import io.fabric8.kubernetes.api.model.TopologySpreadConstraint;
 import io.fabric8.kubernetes.api.model.TopologySpreadConstraintBuilder;
 import io.fabric8.kubernetes.api.model.Volume;
@@ -25,8 +21,6 @@ import io.fabric8.kubernetes.api.model.VolumeBuilder;
 import io.fabric8.kubernetes.api.model.VolumeMount;
 import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
 import io.kvorum.crds.PodTemplateSpec;
-import io.kvorum.crds.TlsPlaneSpec;
-import io.kvorum.crds.TlsSpec;
 import io.kvorum.operator.plan.Naming;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.Scheme;
@@ -38,12 +32,10 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Builds the Pod of a member: one container, its volumes, and the scheduling defaults.
 public final class PodTemplate {
-
 
   public static final String CONTAINER = "store";
   static final String DATA_MOUNT = "/var/lib/kvorum";
@@ -65,6 +57,7 @@ public final class PodTemplate {
 
   /// User and group of Kvorum's images.
   private static final long NOT_ROOT = 65532;
+
   private static final long DEFAULT_GRACE_SECONDS = 30;
 
   private final ClusterSettings settings;
@@ -88,8 +81,8 @@ public final class PodTemplate {
     return pod;
   }
 
-  /// Why `spec.podTemplate.spec` can't be used, or the operator's administrator does not allow the Pod;
-  /// empty if all is healthy. No Pod is made of such settings.
+  /// Why `spec.podTemplate.spec` can't be used, or the operator's administrator does not allow the
+  /// Pod; empty if all is healthy. No Pod is made of such settings.
   public static String fault(ClusterSettings settings) {
     PodPolicy policy = settings.policy();
     JsonNode patch = settings.podTemplate().spec();

@@ -17,7 +17,8 @@ public final class HealthServer implements AutoCloseable {
 
   private final HttpServer server;
 
-  public HealthServer(OperatorOptions options, BooleanSupplier alive, BooleanSupplier ready) throws IOException {
+  public HealthServer(OperatorOptions options, BooleanSupplier alive, BooleanSupplier ready)
+      throws IOException {
     var address =
         options.healthHost().isEmpty()
             ? new InetSocketAddress(options.healthPort())

@@ -1,11 +1,10 @@
 package io.kvorum.operator.process;
 
 import io.kvorum.operator.client.OperatorVersion;
-import io.kvorum.operator.reconcile.ClusterReconciler;
 import io.kvorum.operator.pods.PodPolicy;
+import io.kvorum.operator.reconcile.ClusterReconciler;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +25,8 @@ import picocli.CommandLine.ParameterException;
     usageHelpWidth = 120,
     footer = {
       "",
-      "The operator connects to Kubernetes using $KUBECONFIG, ~/.kube/config or the" + " Pod's service account, in that order.",
+      "The operator connects to Kubernetes using $KUBECONFIG, ~/.kube/config or the"
+          + " Pod's service account, in that order.",
       "Exit codes: 0 stopped by a signal, 1 failed or lost leadership, 2 invalid flag."
     })
 public final class OperatorOptions {
@@ -53,26 +53,32 @@ public final class OperatorOptions {
       names = "--leader-elect",
       arity = "1",
       paramLabel = "BOOL",
-      description = "Use leader election, so that only one operator replica is active. Default:" + " true. Env: LEADER_ELECT.")
+      description =
+          "Use leader election, so that only one operator replica is active. Default:"
+              + " true. Env: LEADER_ELECT.")
   private boolean electLeader = true;
 
   @Option(
       names = "--lease-namespace",
       paramLabel = "NAME",
-      description = "Namespace of the leader election Lease. Default: kvorum-system. Env: POD_NAMESPACE.")
+      description =
+          "Namespace of the leader election Lease. Default: kvorum-system. Env: POD_NAMESPACE.")
   private String leaseNamespace = "kvorum-system";
 
   @Option(
       names = "--health-address",
       paramLabel = "HOST:PORT",
       description =
-          "Address that serves /livez, /readyz and /metrics. Default: 0.0.0.0:8080." + " Env: HEALTH_ADDRESS.")
+          "Address that serves /livez, /readyz and /metrics. Default: 0.0.0.0:8080."
+              + " Env: HEALTH_ADDRESS.")
   private String healthAddress = "0.0.0.0:8080";
 
   @Option(
       names = "--renewals",
       paramLabel = "N",
-      description = "Maximum number of clusters in a rolling restart at the same time. Default:" + " 1. Env: RENEWALS.")
+      description =
+          "Maximum number of clusters in a rolling restart at the same time. Default:"
+              + " 1. Env: RENEWALS.")
   private int renewals = 1;
 
   @Option(
@@ -89,7 +95,8 @@ public final class OperatorOptions {
       paramLabel = "IMAGE",
       split = ",",
       description =
-          "Images that members, sidecars and init containers may use. Each entry is an" + " image, a repository, or PREFIX/*. Default: any.")
+          "Images that members, sidecars and init containers may use. Each entry is an"
+              + " image, a repository, or PREFIX/*. Default: any.")
   private List<String> allowedImages = List.of();
 
   @Option(
@@ -97,7 +104,8 @@ public final class OperatorOptions {
       arity = "1",
       paramLabel = "BOOL",
       description =
-          "Allow StoreClusters to set image.command, podTemplate.spec and" + " podTemplate.securityContext. Default: true.")
+          "Allow StoreClusters to set image.command, podTemplate.spec and"
+              + " podTemplate.securityContext. Default: true.")
   private boolean allowPodOverrides = true;
 
   private final Map<String, String> environment;
@@ -107,9 +115,7 @@ public final class OperatorOptions {
     this.environment = environment;
     this.command = new CommandLine(this).setOverwrittenOptionsAllowed(true);
     command.setDefaultValueProvider(this::variable);
-    command
-        .getCommandSpec()
-        .version("kvorum operator " + OperatorVersion.get());
+    command.getCommandSpec().version("kvorum operator " + OperatorVersion.get());
   }
 
   private @Nullable String variable(ArgSpec flag) {

@@ -1,7 +1,5 @@
 package io.kvorum.operator.process;
 
-import io.kvorum.operator.reconcile.Informers;
-
 import io.fabric8.kubernetes.api.model.APIResource;
 import io.fabric8.kubernetes.api.model.APIResourceList;
 import io.fabric8.kubernetes.api.model.HasMetadata;
@@ -15,6 +13,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.Api;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.operator.pods.ApiRejection;
+import io.kvorum.operator.reconcile.Informers;
 import java.net.ConnectException;
 import java.util.ArrayList;
 import java.util.List;
@@ -87,7 +86,8 @@ public final class StartupChecks {
             .collect(Collectors.joining(", "));
     if (!missing.isEmpty()) {
       throw new Missing(
-          ("these CRDs are not installed: %s; install the chart with crds.enabled=true," + " or run kubectl apply -k manifests")
+          ("these CRDs are not installed: %s; install the chart with crds.enabled=true,"
+                  + " or run kubectl apply -k manifests")
               .formatted(missing));
     }
   }
@@ -124,7 +124,8 @@ public final class StartupChecks {
     if (!missing.isEmpty()) {
       String rest =
           namespace.equals(EVERYWHERE)
-              ? "in all namespaces; bind the chart's ClusterRole to it, or restrict the" + " operator with --namespaces"
+              ? "in all namespaces; bind the chart's ClusterRole to it, or restrict the"
+                  + " operator with --namespaces"
               : "in the namespace " + namespace + "; bind the chart's Role to it there";
       throw new Missing("the operator's service account cannot " + missing + " " + rest);
     }

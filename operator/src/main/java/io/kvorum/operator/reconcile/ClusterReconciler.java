@@ -1,7 +1,5 @@
 package io.kvorum.operator.reconcile;
 
-
-import io.kvorum.operator.status.StepResult;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -17,28 +15,29 @@ import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
-import io.kvorum.operator.act.StepExecutor;
 import io.kvorum.operator.act.EventRecorder;
-import io.kvorum.operator.act.StepOutcome;
 import io.kvorum.operator.act.Ownership;
 import io.kvorum.operator.act.RejectedSteps;
+import io.kvorum.operator.act.StepExecutor;
+import io.kvorum.operator.act.StepOutcome;
 import io.kvorum.operator.metrics.ClusterFigures;
 import io.kvorum.operator.metrics.OperatorMetrics;
 import io.kvorum.operator.observe.AppliedObjects;
+import io.kvorum.operator.observe.ClusterView;
 import io.kvorum.operator.observe.MemberCalls;
 import io.kvorum.operator.observe.Observer;
 import io.kvorum.operator.observe.OpenShift;
-import io.kvorum.operator.observe.ClusterView;
-import io.kvorum.operator.plan.Decision;
 import io.kvorum.operator.plan.ClusterRecord;
+import io.kvorum.operator.plan.Decision;
 import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.Planner;
 import io.kvorum.operator.plan.Step;
+import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.PodPolicy;
-import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.status.ErrorStatus;
 import io.kvorum.operator.status.StatusBuilder;
+import io.kvorum.operator.status.StepResult;
 import io.kvorum.operator.store.AdminClient;
 import io.kvorum.operator.tls.CertificateBundles;
 import io.kvorum.operator.tls.TlsState;
@@ -90,7 +89,8 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   /// What the reconciler needs to know of the operator's flags and permissions.
   ///
   /// @param identity the operator's name in Events
-  public record Config(String identity, PodPolicy podPolicy, int maxRollingRestarts, boolean watchesNodes) {}
+  public record Config(
+      String identity, PodPolicy podPolicy, int maxRollingRestarts, boolean watchesNodes) {}
 
   private final KubernetesClient client;
   private final Clock clock = Clock.systemUTC();
@@ -115,10 +115,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   private final RollingRestartLimit renewals;
 
   public ClusterReconciler(
-      KubernetesClient client,
-      AdminClient stores,
-      Config config,
-      OperatorMetrics metrics) {
+      KubernetesClient client, AdminClient stores, Config config, OperatorMetrics metrics) {
     this.client = client;
     this.metrics = metrics;
     this.openShift = new OpenShift(client);
@@ -161,10 +158,13 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
     // With those of an earlier cluster of the name, which may be about to be taken over.
     List<Pod> pods = informers.pods(namespace, id.getName());
     TlsState encryption =
-        bundles.computeIfAbsent(id, _ -> new CertificateBundles(client)).keep(settings, pods, clock.instant());
+        bundles
+            .computeIfAbsent(id, _ -> new CertificateBundles(client))
+            .keep(settings, pods, clock.instant());
     settings = settings.onOpenShift(openShift.isHere());
     settings =
-        lastSettings.merge(id, settings.trusting(encryption.authorities()), ClusterSettings::orIfChanged);
+        lastSettings.merge(
+            id, settings.trusting(encryption.authorities()), ClusterSettings::orIfChanged);
     ClusterView view = observer.observe(cluster, settings, encryption, refused.at(clock.instant()));
     Decision decision = decide(id, settings, view.observed());
     Step step = decision.step();

@@ -104,7 +104,8 @@ public final class Informers implements ObjectCache, RecentWrites {
             .withNamespacesInheritedFromController()
             .withSecondaryToPrimaryMapper((StoreOperation each) ->
                 Set.of(
-                    new ResourceID(OperationMapper.cluster(each), each.getMetadata().getNamespace())))
+                    new ResourceID(
+                        OperationMapper.cluster(each), each.getMetadata().getNamespace())))
             .build(),
         context);
   }

@@ -44,7 +44,8 @@ final class RollingRestartLimit {
             && isRenewal(next.operation());
     if (begins && !underWay.contains(cluster) && underWay.size() >= most) {
       return new Step.Wait(
-          ("waiting for the rolling restart of %s to finish; if that cluster is stuck," + " fix it or set its spec.paused to true")
+          ("waiting for the rolling restart of %s to finish; if that cluster is stuck,"
+                  + " fix it or set its spec.paused to true")
               .formatted(names()));
     }
     if (goesOn || begins) {

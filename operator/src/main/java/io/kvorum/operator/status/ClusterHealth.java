@@ -1,47 +1,24 @@
 package io.kvorum.operator.status;
 
 import io.fabric8.kubernetes.api.model.Condition;
-import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.observe.ClusterView;
-import io.kvorum.operator.observe.StatusMapper;
-import io.kvorum.operator.plan.DataSafety;
-import io.kvorum.operator.plan.Decision;
-import io.kvorum.operator.plan.DesiredState;
-import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.ClusterRecord;
+import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.MemberListEntry;
 import io.kvorum.operator.plan.ObservedMember;
-import io.kvorum.operator.plan.StoreMemberRecord;
 import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.ReadResult;
 import io.kvorum.operator.plan.Scheme;
-import io.kvorum.operator.plan.Stall;
 import io.kvorum.operator.plan.Step;
-import io.kvorum.operator.plan.VolumeState;
-import io.kvorum.operator.plan.MaintenanceWindow;
-import io.kvorum.operator.pods.Labels;
-import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.pods.ClusterSettings;
-import io.kvorum.operator.tls.TlsState;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The facts that every part of the status is derived from: voters, quorum, alarms and reachability.
+/// The facts that every part of the status is derived from: voters, quorum, alarms and
+/// reachability.
 final class ClusterHealth {
 
   private final ClusterSettings settings;
@@ -54,33 +31,60 @@ final class ClusterHealth {
   private final boolean listKnown;
   private final int healthyVoters;
 
-  ClusterHealth(ClusterSettings settings, ClusterView view, StepResult result, @Nullable StoreClusterStatus previous) {
+  ClusterHealth(
+      ClusterSettings settings,
+      ClusterView view,
+      StepResult result,
+      @Nullable StoreClusterStatus previous) {
     this.settings = settings;
     this.view = view;
     this.observed = view.observed();
     this.result = result;
-    this.clusterRecord = result.step() instanceof Step.SaveClusterRecord save ? save.clusterRecord() : observed.clusterRecord();
+    this.clusterRecord =
+        result.step() instanceof Step.SaveClusterRecord save
+            ? save.clusterRecord()
+            : observed.clusterRecord();
     this.previous = previous;
-    this.list = observed.membership() instanceof ReadResult.Known<List<MemberListEntry>>(var known) ? known : List.of();
+    this.list =
+        observed.membership() instanceof ReadResult.Known<List<MemberListEntry>>(var known)
+            ? known
+            : List.of();
     this.listKnown = observed.membership() instanceof ReadResult.Known<List<MemberListEntry>>;
-    this.healthyVoters = (int) (observed.members().stream().filter(this::isHealthyVoter).count() + list.stream().filter(this::isHealthyForeignVoter).count());
+    this.healthyVoters =
+        (int)
+            (observed.members().stream().filter(this::isHealthyVoter).count()
+                + list.stream().filter(this::isHealthyForeignVoter).count());
   }
 
-  ClusterSettings settings() { return settings; }
+  ClusterSettings settings() {
+    return settings;
+  }
 
-  ClusterView view() { return view; }
+  ClusterView view() {
+    return view;
+  }
 
-  StepResult result() { return result; }
+  StepResult result() {
+    return result;
+  }
 
   /// What the operator is doing or waiting for.
-  String doing() { return result.text(); }
+  String doing() {
+    return result.text();
+  }
 
   /// The cluster's record as it is after this step.
-  ClusterRecord clusterRecord() { return clusterRecord; }
+  ClusterRecord clusterRecord() {
+    return clusterRecord;
+  }
 
-  boolean listKnown() { return listKnown; }
+  boolean listKnown() {
+    return listKnown;
+  }
 
-  int healthyVoters() { return healthyVoters; }
+  int healthyVoters() {
+    return healthyVoters;
+  }
 
   int voters() {
     return (int) list.stream().filter(l -> !l.learner()).count();
@@ -134,7 +138,9 @@ final class ClusterHealth {
   }
 
   String whyUnknown() {
-    return observed.membership() instanceof ReadResult.Unknown<List<MemberListEntry>>(var why) ? why : "";
+    return observed.membership() instanceof ReadResult.Unknown<List<MemberListEntry>>(var why)
+        ? why
+        : "";
   }
 
   /// Why a member that Kubernetes finds ready does not answer the operator; empty if all do.

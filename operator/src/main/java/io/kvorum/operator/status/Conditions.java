@@ -1,44 +1,25 @@
 package io.kvorum.operator.status;
 
 import io.fabric8.kubernetes.api.model.Condition;
-import io.kvorum.crds.MemberStatus;
-import io.kvorum.crds.StoreClusterStatus;
-import io.kvorum.operator.observe.ClusterView;
-import io.kvorum.operator.observe.StatusMapper;
-import io.kvorum.operator.plan.DataSafety;
-import io.kvorum.operator.plan.Decision;
-import io.kvorum.operator.plan.DesiredState;
-import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.ClusterRecord;
-import io.kvorum.operator.plan.MemberListEntry;
+import io.kvorum.operator.plan.MaintenanceWindow;
+import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.ObservedMember;
-import io.kvorum.operator.plan.StoreMemberRecord;
 import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.ReadResult;
-import io.kvorum.operator.plan.Scheme;
-import io.kvorum.operator.plan.Stall;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
-import io.kvorum.operator.plan.MaintenanceWindow;
-import io.kvorum.operator.pods.Labels;
-import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.tls.TlsState;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The conditions of a StoreCluster, one method each, and the verdict that sums them up.
@@ -107,7 +88,11 @@ final class Conditions {
     return notReady()
         .map(trouble -> isNot("Ready", trouble.reason(), trouble.message()))
         .orElseGet(() ->
-            is("Ready", "AsDesired", "%d of %d members are healthy".formatted(cluster.healthyVoters(), cluster.voters())));
+            is(
+                "Ready",
+                "AsDesired",
+                "%d of %d members are healthy"
+                    .formatted(cluster.healthyVoters(), cluster.voters())));
   }
 
   private Optional<Problem> notReady() {
@@ -120,7 +105,8 @@ final class Conditions {
     if (!cluster.hasQuorum()) {
       return Optional.of(
           new Problem(
-              cluster.clusterRecord().bootstrapped() ? "NoQuorum" : "Forming", whatIsWrong().orElse(cluster.doing())));
+              cluster.clusterRecord().bootstrapped() ? "NoQuorum" : "Forming",
+              whatIsWrong().orElse(cluster.doing())));
     }
     if (stall != null) {
       return stall();
@@ -128,7 +114,8 @@ final class Conditions {
     if (!cluster.alarms().isEmpty()) {
       return Optional.of(new Problem("Alarm", String.join("; ", cluster.alarms())));
     }
-    boolean whole = cluster.healthyVoters() == cluster.voters() && cluster.ownVoters() == settings.replicas();
+    boolean whole =
+        cluster.healthyVoters() == cluster.voters() && cluster.ownVoters() == settings.replicas();
     if (whole && cluster.clusterRecord().operation() == null && !cluster.behind().isEmpty()) {
       return Optional.of(new Problem("OlderTemplate", upToDate().getMessage()));
     }
@@ -188,11 +175,14 @@ final class Conditions {
       return isNot(
           "Available",
           "Forming",
-          "%d of %d members have joined as voters".formatted(cluster.healthyVoters(), settings.replicas()));
+          "%d of %d members have joined as voters"
+              .formatted(cluster.healthyVoters(), settings.replicas()));
     }
-    return stalls.writesRefused()
+    return stalls
+        .writesRefused()
         .map(alarm -> isNot("Available", alarm.reason(), alarm.message()))
-        .orElseGet(() -> is("Available", "QuorumAnswers", "the cluster is serving reads and writes"));
+        .orElseGet(
+            () -> is("Available", "QuorumAnswers", "the cluster is serving reads and writes"));
   }
 
   private Condition quorumHealthy() {
@@ -200,7 +190,8 @@ final class Conditions {
       return is(
           "QuorumHealthy",
           "Quorum",
-          "the cluster has quorum, which requires %d of %d voters".formatted(cluster.voters() / 2 + 1, cluster.voters()));
+          "the cluster has quorum, which requires %d of %d voters"
+              .formatted(cluster.voters() / 2 + 1, cluster.voters()));
     }
     if (cluster.isOutOfReach()) {
       return condition("QuorumHealthy", "Unknown", "Unreachable", cluster.whyOutOfReach());
@@ -219,7 +210,7 @@ final class Conditions {
       return is(
           "Progressing",
           operation.kind().text(),
-          operation.target() + ": " + operation.reason() + "; now: " + cluster.doing());
+          operation.target() + ": " + operation.reason() + "; current step: " + cluster.doing());
     }
     return step instanceof Step.Done
         ? isNot("Progressing", "AsDesired", step.reason())
@@ -227,7 +218,8 @@ final class Conditions {
   }
 
   private Condition degraded() {
-    return members.troubles()
+    return members
+        .troubles()
         .findFirst()
         .or(() -> stall().filter(_ -> !cluster.hasQuorum() && settings.replicas() > 0))
         .map(trouble -> is("Degraded", trouble.reason(), trouble.message()))
@@ -242,7 +234,10 @@ final class Conditions {
     String pods = "Pods " + String.join(", ", behind);
     return MaintenanceWindow.isOpen(settings.desired().maintenanceWindows(), observed.now())
         ? isNot("MembersUpToDate", "OlderTemplate", pods)
-        : isNot("MembersUpToDate", "Waiting", pods + " are waiting for a maintenance window (spec.maintenanceWindows)");
+        : isNot(
+            "MembersUpToDate",
+            "Waiting",
+            pods + " are waiting for a maintenance window (spec.maintenanceWindows)");
   }
 
   private Condition clusterId() {
@@ -268,8 +263,7 @@ final class Conditions {
     if (!why.isEmpty()) {
       return isNot("OperatorReachesMembers", "Unreachable", why);
     }
-    return is(
-        "OperatorReachesMembers", "Reachable", "the operator can reach every ready Pod");
+    return is("OperatorReachesMembers", "Reachable", "the operator can reach every ready Pod");
   }
 
   /// What only the operator can judge of the spec.
@@ -281,7 +275,9 @@ final class Conditions {
         return isNot(
             "SpecAccepted",
             "StorageSize",
-            ("spec.storage.size: PersistentVolumeClaim %s is already larger, and volumes" + " cannot shrink").formatted(member.name()));
+            ("spec.storage.size: PersistentVolumeClaim %s is already larger, and volumes"
+                    + " cannot shrink")
+                .formatted(member.name()));
       }
     }
     Optional<Problem> refusal = stalls.refusal();

@@ -1,45 +1,16 @@
 package io.kvorum.operator.status;
 
-import io.fabric8.kubernetes.api.model.Condition;
-import io.kvorum.crds.MemberStatus;
-import io.kvorum.crds.StoreClusterStatus;
-import io.kvorum.operator.observe.ClusterView;
-import io.kvorum.operator.observe.StatusMapper;
-import io.kvorum.operator.plan.DataSafety;
-import io.kvorum.operator.plan.Decision;
-import io.kvorum.operator.plan.DesiredState;
-import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.ClusterRecord;
-import io.kvorum.operator.plan.MemberListEntry;
+import io.kvorum.operator.plan.DataSafety;
 import io.kvorum.operator.plan.ObservedMember;
-import io.kvorum.operator.plan.StoreMemberRecord;
 import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.PodState;
-import io.kvorum.operator.plan.ReadResult;
-import io.kvorum.operator.plan.Scheme;
-import io.kvorum.operator.plan.Stall;
-import io.kvorum.operator.plan.Step;
-import io.kvorum.operator.plan.VolumeState;
-import io.kvorum.operator.plan.MaintenanceWindow;
-import io.kvorum.operator.pods.Labels;
-import io.kvorum.operator.pods.PodTemplate;
+import io.kvorum.operator.plan.StoreMemberRecord;
 import io.kvorum.operator.pods.ClusterSettings;
-import io.kvorum.operator.tls.TlsState;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// Describes what is wrong with each member, for the `Degraded` condition. It only reports: the
 /// planner decides whether a member is replaced.
@@ -74,7 +45,8 @@ final class MemberProblems {
       return Optional.of(
           new Problem(
               "VolumeDeleted",
-              ("PersistentVolumeClaim %s was deleted; the data will be replicated to a new" + " member before the Pod is removed")
+              ("PersistentVolumeClaim %s was deleted; the data will be replicated to a new"
+                          + " member before the Pod is removed")
                       .formatted(member.name())
                   + " its Pod ends"));
     }

@@ -1,45 +1,17 @@
 package io.kvorum.operator.status;
 
 import io.fabric8.kubernetes.api.model.Condition;
-import io.kvorum.crds.MemberStatus;
-import io.kvorum.crds.StoreClusterStatus;
-import io.kvorum.operator.observe.ClusterView;
-import io.kvorum.operator.observe.StatusMapper;
-import io.kvorum.operator.plan.DataSafety;
-import io.kvorum.operator.plan.Decision;
 import io.kvorum.operator.plan.DesiredState;
-import io.kvorum.operator.plan.MemberHealth;
-import io.kvorum.operator.plan.ClusterRecord;
-import io.kvorum.operator.plan.MemberListEntry;
-import io.kvorum.operator.plan.ObservedMember;
-import io.kvorum.operator.plan.StoreMemberRecord;
 import io.kvorum.operator.plan.ObservedState;
-import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.ReadResult;
-import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Stall;
-import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
-import io.kvorum.operator.plan.MaintenanceWindow;
-import io.kvorum.operator.pods.Labels;
-import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.pods.ClusterSettings;
-import io.kvorum.operator.tls.TlsState;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// Finds the problem that the operator cannot fix by itself, for the `Stalled` condition.
 final class StallDetector {
@@ -72,7 +44,8 @@ final class StallDetector {
         .or(this::volumesOfAnother)
         .or(this::writesRefused)
         .or(this::lockedOut)
-        .or(() -> members.troubles().filter(trouble -> STALLING.contains(trouble.reason())).findFirst())
+        .or(() ->
+            members.troubles().filter(trouble -> STALLING.contains(trouble.reason())).findFirst())
         .or(() -> Stall.of(settings.desired(), observed).map(this::trouble))
         .or(this::longWithoutQuorum)
         .or(() -> volumeGrows().filter(_ -> hasLasted("Ready", "True")));
@@ -88,7 +61,8 @@ final class StallDetector {
       return Optional.of(
           new Problem(
               "PodRefused",
-              "the spec would produce an invalid Pod, so existing Pods are left unchanged: " + pod));
+              "the spec would produce an invalid Pod, so existing Pods are left unchanged: "
+                  + pod));
     }
     return cluster.result().objections().stream()
         .findFirst()
@@ -117,7 +91,9 @@ final class StallDetector {
         ? Optional.of(
             new Problem(
                 "Corrupt",
-                "the CORRUPT alarm blocks all writes; find the member with etcdctl alarm" + " list, delete its Pod and PersistentVolumeClaim, then run etcdctl alarm" + " disarm"))
+                "the CORRUPT alarm blocks all writes; find the member with etcdctl alarm"
+                    + " list, delete its Pod and PersistentVolumeClaim, then run etcdctl alarm"
+                    + " disarm"))
         : noSpace();
   }
 
@@ -128,7 +104,8 @@ final class StallDetector {
         .map(_ ->
             new Problem(
                 "NoSpace",
-                "the store has exceeded its quota and rejects writes; compact it or increase" + " spec.config.quotaBackendBytes, then run etcdctl alarm disarm"));
+                "the store has exceeded its quota and rejects writes; compact it or increase"
+                    + " spec.config.quotaBackendBytes, then run etcdctl alarm disarm"));
   }
 
   /// The operator has no password: the store knows it by its client certificate, or not at all.
@@ -140,14 +117,17 @@ final class StallDetector {
         .map(words ->
             new Problem(
                 "Authentication",
-                ("the operator cannot authenticate as root (%s), so it cannot add, replace or" + " update members;")
+                ("the operator cannot authenticate as root (%s), so it cannot add, replace or"
+                            + " update members;")
                         .formatted(words.group())
-                    + " run etcdctl auth disable, set spec.tls to {} (or require client" + " certificates and give the members one with CN=root), then enable auth again"));
+                    + " run etcdctl auth disable, set spec.tls to {} (or require client"
+                    + " certificates and give the members one with CN=root), then enable auth again"));
   }
 
   private Problem trouble(Stall found) {
     return new Problem(
-        found.reason(), found.member().map(m -> members.message(m, found.why())).orElse(found.why()));
+        found.reason(),
+        found.member().map(m -> members.message(m, found.why())).orElse(found.why()));
   }
 
   /// Reports a cluster that has had no quorum for too long, whatever the cause.
@@ -179,7 +159,8 @@ final class StallDetector {
         .map(member ->
             new Problem(
                 "VolumeGrows",
-                ("PersistentVolumeClaim %s has not been expanded yet; run kubectl describe pvc" + " %1$s to see why, and whether its Pod must be restarted")
+                ("PersistentVolumeClaim %s has not been expanded yet; run kubectl describe pvc"
+                        + " %1$s to see why, and whether its Pod must be restarted")
                     .formatted(member.name())));
   }
 

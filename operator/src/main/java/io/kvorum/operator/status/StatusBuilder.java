@@ -1,44 +1,24 @@
 package io.kvorum.operator.status;
 
-import io.fabric8.kubernetes.api.model.Condition;
 import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.observe.ClusterView;
 import io.kvorum.operator.observe.StatusMapper;
-import io.kvorum.operator.plan.DataSafety;
-import io.kvorum.operator.plan.Decision;
-import io.kvorum.operator.plan.DesiredState;
-import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.ClusterRecord;
-import io.kvorum.operator.plan.MemberListEntry;
+import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.ObservedMember;
-import io.kvorum.operator.plan.StoreMemberRecord;
 import io.kvorum.operator.plan.ObservedState;
-import io.kvorum.operator.plan.PodState;
-import io.kvorum.operator.plan.ReadResult;
 import io.kvorum.operator.plan.Scheme;
-import io.kvorum.operator.plan.Stall;
 import io.kvorum.operator.plan.Step;
-import io.kvorum.operator.plan.VolumeState;
-import io.kvorum.operator.plan.MaintenanceWindow;
+import io.kvorum.operator.plan.StoreMemberRecord;
+import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.MemberArguments;
-import io.kvorum.operator.pods.ClusterSettings;
-import io.kvorum.operator.tls.TlsState;
-import java.time.Duration;
-import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.Collections;
 import java.util.Comparator;
-import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Builds the status of a StoreCluster after one reconciliation.
@@ -68,8 +48,14 @@ public final class StatusBuilder {
   }
 
   /// `generation` is that of the spec the step was decided on.
-  public static StoreClusterStatus of(ClusterSettings settings, ClusterView view, StepResult result, @Nullable Long generation, @Nullable StoreClusterStatus previous) {
-    return new StatusBuilder(new ClusterHealth(settings, view, result, previous), previous).status(generation);
+  public static StoreClusterStatus of(
+      ClusterSettings settings,
+      ClusterView view,
+      StepResult result,
+      @Nullable Long generation,
+      @Nullable StoreClusterStatus previous) {
+    return new StatusBuilder(new ClusterHealth(settings, view, result, previous), previous)
+        .status(generation);
   }
 
   private StoreClusterStatus status(@Nullable Long generation) {
@@ -78,8 +64,12 @@ public final class StatusBuilder {
         phase(),
         observed.members().size(),
         cluster.healthyVoters(),
-        cluster.listKnown() ? cluster.voters() : kept(previous == null ? null : previous.votingMembers()),
-        cluster.listKnown() ? cluster.voters() / 2 + 1 : kept(previous == null ? null : previous.quorum()),
+        cluster.listKnown()
+            ? cluster.voters()
+            : kept(previous == null ? null : previous.votingMembers()),
+        cluster.listKnown()
+            ? cluster.voters() / 2 + 1
+            : kept(previous == null ? null : previous.quorum()),
         Labels.CLUSTER + "=" + settings.naming().cluster(),
         cluster.clusterRecord().clusterId(),
         MemberArguments.token(settings),
@@ -94,7 +84,9 @@ public final class StatusBuilder {
         cluster.alarms(),
         conditions.conditions(generation),
         conditions.verdict(),
-        cluster.hasQuorum() ? Integer.valueOf(cluster.healthyVoters() - (cluster.voters() / 2 + 1)) : null,
+        cluster.hasQuorum()
+            ? Integer.valueOf(cluster.healthyVoters() - (cluster.voters() / 2 + 1))
+            : null,
         settings.tlsDefaults(),
         acceptedPod(),
         featureLevel());
@@ -150,8 +142,10 @@ public final class StatusBuilder {
   private @Nullable String acceptedPod() {
     boolean runs =
         observed.members().stream()
-            .anyMatch(
-                m -> m.answers() && (cluster.hasTemplate(m, Scheme.HTTP) || cluster.hasTemplate(m, Scheme.HTTPS)));
+            .anyMatch(m ->
+                m.answers()
+                    && (cluster.hasTemplate(m, Scheme.HTTP)
+                        || cluster.hasTemplate(m, Scheme.HTTPS)));
     if (observed.refused().pod().isEmpty() && runs) {
       return settings.podText();
     }

@@ -11,6 +11,8 @@ import java.util.List;
 public record StepResult(Step step, List<Decision.Objection> objections, String failure) {
 
   String text() {
-    return failure.isEmpty() ? step.reason() : step.reason() + "; the last attempt failed: " + failure;
+    return failure.isEmpty()
+        ? step.reason()
+        : step.reason() + "; the last attempt failed: " + failure;
   }
 }

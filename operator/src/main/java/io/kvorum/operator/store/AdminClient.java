@@ -262,7 +262,8 @@ public final class AdminClient implements AutoCloseable {
     }
   }
 
-  private static StoreException unusable(MemberEndpoint endpoint, MemberEndpoint.Certificates tls, String why) {
+  private static StoreException unusable(
+      MemberEndpoint endpoint, MemberEndpoint.Certificates tls, String why) {
     return new StoreException(
         "TLS", endpoint, "Secret %s cannot be used: %s".formatted(tls.secret(), why));
   }

@@ -6,11 +6,11 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.crds.TlsPlaneSpec;
+import io.kvorum.operator.pods.ApiRejection;
+import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.Plane;
 import io.kvorum.operator.pods.PodTemplate;
-import io.kvorum.operator.pods.ApiRejection;
-import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.store.MemberEndpoint.Certificates;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
@@ -69,7 +69,8 @@ public final class CertificateBundles {
       // Kubernetes can't answer now, or another operator was faster: what was found before stands.
       if (!asked.equals(subject)) {
         found =
-            new TlsState("", "cannot read the Secrets: " + ApiRejection.message(e), false, "", Map.of());
+            new TlsState(
+                "", "cannot read the Secrets: " + ApiRejection.message(e), false, "", Map.of());
       }
     }
     subject = asked;
@@ -118,11 +119,13 @@ public final class CertificateBundles {
       }
     }
 
-    /// The operator's administrator may have left out rights to Secrets and Certificates on purpose.
+    /// The operator's administrator may have left out rights to Secrets and Certificates on
+    /// purpose.
     private String withAdvice(String refusal) {
       return refusal.matches(".* cannot \\w+ resource .*")
           ? refusal
-              + "; grant the operator this permission (see the chart's rbac values), or use" + " another certificate source"
+              + "; grant the operator this permission (see the chart's rbac values), or use"
+              + " another certificate source"
           : refusal;
     }
 
@@ -162,7 +165,8 @@ public final class CertificateBundles {
       Certificates source = source(spec);
       if (spec.issuerRef() != null && source.pem("tls.crt").isEmpty()) {
         String words =
-            "cert-manager has not issued the certificate yet; see kubectl describe certificate " + source.secret();
+            "cert-manager has not issued the certificate yet; see kubectl describe certificate "
+                + source.secret();
         if (looked.isBefore(since.plus(ISSUING))) {
           return words;
         }

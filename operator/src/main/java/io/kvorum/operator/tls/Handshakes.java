@@ -1,8 +1,8 @@
 package io.kvorum.operator.tls;
 
-import io.kvorum.operator.pods.MemberArguments;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kvorum.node.net.tls.Trust;
+import io.kvorum.operator.pods.MemberArguments;
 import io.kvorum.operator.pods.Plane;
 import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.store.MemberEndpoint.Certificates;

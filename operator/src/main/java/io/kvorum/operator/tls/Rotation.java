@@ -34,7 +34,8 @@ record Rotation(Certificates bundle, String waiting) {
           Stream.concat(trusted.stream(), wanted.stream()).distinct().toList()) {
         both.append(Pem.text("CERTIFICATE", each.getEncoded()));
       }
-      return new Rotation(bundle.with("ca.crt", both.toString()), "distributing the new CA to the members");
+      return new Rotation(
+          bundle.with("ca.crt", both.toString()), "distributing the new CA to the members");
     }
     if (!bundle.pem("tls.crt").equals(source.pem("tls.crt"))) {
       // A mere renewal waits for nobody: a member that is out of reach must not let all others

@@ -1,10 +1,9 @@
 package io.kvorum.operator.tls;
 
-import io.kvorum.operator.pods.MemberArguments;
 import io.fabric8.kubernetes.api.model.Pod;
-import io.kvorum.operator.pods.Plane;
-import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.pods.MemberArguments;
+import io.kvorum.operator.pods.Plane;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -31,7 +30,8 @@ public record TlsState(
   public static TlsState bySpec(ClusterSettings settings, List<Pod> pods) {
     String fault =
         "spec.tls.peer: peer TLS is already enabled and cannot be changed back to source None";
-    return settings.tls(Plane.PEER) == null && pods.stream().anyMatch(MemberArguments::encryptsToPeers)
+    return settings.tls(Plane.PEER) == null
+            && pods.stream().anyMatch(MemberArguments::encryptsToPeers)
         ? new TlsState(fault, "", false, "", Map.of())
         : NONE;
   }

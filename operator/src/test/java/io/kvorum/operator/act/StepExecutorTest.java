@@ -19,13 +19,13 @@ import io.kvorum.crds.StoreMember;
 import io.kvorum.operator.observe.AppliedObjects;
 import io.kvorum.operator.observe.ClusterView;
 import io.kvorum.operator.plan.ClusterRecord;
-import io.kvorum.operator.plan.StoreMemberRecord;
 import io.kvorum.operator.plan.ObservedState;
+import io.kvorum.operator.plan.OperationRequest;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.ReadResult;
-import io.kvorum.operator.plan.OperationRequest;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
+import io.kvorum.operator.plan.StoreMemberRecord;
 import io.kvorum.operator.pods.ClusterObjects;
 import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.store.AdminClient;
@@ -59,7 +59,12 @@ final class StepExecutorTest {
               Instant.EPOCH,
               ClusterRecord.NONE,
               new ObservedState.Supports(
-                  true, true, OptionalInt.of(2), ObservedState.BootstrapState.EXISTING, false, true),
+                  true,
+                  true,
+                  OptionalInt.of(2),
+                  ObservedState.BootstrapState.EXISTING,
+                  false,
+                  true),
               List.of(),
               new ReadResult.Known<>(List.of()),
               0,
@@ -114,9 +119,13 @@ final class StepExecutorTest {
         .withPath("/apis/kvorum.io/v1alpha1/namespaces/default/storeoperations/op")
         .andReturn(200, "{\"metadata\":{\"uid\":\"u\"},\"status\":{\"phase\":\"Failed\"}}")
         .always();
-    var seen = new OperationRequest("op", "u", OperationRequest.Type.MOVE_LEADER, "", OperationRequest.Progress.NONE, null);
+    var seen =
+        new OperationRequest(
+            "op", "u", OperationRequest.Type.MOVE_LEADER, "", OperationRequest.Progress.NONE, null);
     assertThat(
-            perform(new Step.SaveRequest(seen, seen.progress().to(OperationRequest.Phase.RUNNING, "", ""))))
+            perform(
+                new Step.SaveRequest(
+                    seen, seen.progress().to(OperationRequest.Phase.RUNNING, "", ""))))
         .isEqualTo(new StepOutcome.NotMade("StoreOperation op has changed"));
     assertThat(server.getRequestCount()).isEqualTo(1);
   }
@@ -245,7 +254,9 @@ final class StepExecutorTest {
         .andReturn(200, new PodBuilder().withNewMetadata().withName("demo-1").endMetadata().build())
         .once();
     assertThat(perform(CREATE_POD))
-        .isEqualTo(new StepOutcome.Refused("Pod demo-1 already exists and does not belong to this cluster"));
+        .isEqualTo(
+            new StepOutcome.Refused(
+                "Pod demo-1 already exists and does not belong to this cluster"));
   }
 
   @Test
@@ -277,7 +288,9 @@ final class StepExecutorTest {
                 .build())
         .always();
     assertThat(perform(new Step.ApplySupport(Step.Support.CLIENT_SERVICE, 0, "")))
-        .isEqualTo(new StepOutcome.Refused("Service demo-client already exists and does not belong to this cluster"));
+        .isEqualTo(
+            new StepOutcome.Refused(
+                "Service demo-client already exists and does not belong to this cluster"));
     assertThat(server.getRequestCount()).isEqualTo(1);
   }
 

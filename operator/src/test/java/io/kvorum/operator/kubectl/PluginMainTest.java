@@ -102,7 +102,8 @@ final class PluginMainTest {
   @Test
   void status_usesNamespaceAndCredentialsOfTheKubeconfig() throws InterruptedException {
     assertThat(run("status").out())
-        .startsWith("team/demo is Healthy: 1 of 1 voters are healthy, and none may fail. Next: nothing");
+        .startsWith(
+            "team/demo is Healthy: 1 of 1 voters are healthy, and none may fail. Next: nothing");
     assertThat(server.getLastRequest().getHeader("Authorization")).isEqualTo("Bearer from-exec");
   }
 
@@ -129,7 +130,7 @@ final class PluginMainTest {
           plan                     | 2 | --filename
           plan -f nowhere.yaml     | 1 | there is no file nowhere.yaml
           replace demo             | 1 | demo is not the name of a member
-          replace demo-7           | 1 | has no member demo-7, only demo-1
+          replace demo-7           | 1 | has no member demo-7; its members are demo-1
           move-leader --timeout 5x | 2 | is not a duration
           """)
   void error_isOneLine(String line, int code, String words) {

@@ -133,7 +133,8 @@ final class ObserverTest {
         .withPath("/api/v1/namespaces/default/secrets/demo-client-bundle")
         .andReturn(403, new StatusBuilder().withCode(403).withMessage("forbidden").build())
         .always();
-    assertThat(look().members().getFirst().health()).isEqualTo(new MemberHealth.Silent("forbidden"));
+    assertThat(look().members().getFirst().health())
+        .isEqualTo(new MemberHealth.Silent("forbidden"));
   }
 
   @Test
@@ -163,7 +164,8 @@ final class ObserverTest {
     assertThat(ending.members()).isEmpty();
     assertThat(ending.leftovers().earlier())
         .isEqualTo(
-            new ObservedState.Earlier(List.of("StoreMember demo-1"), false, List.of(List.of("demo-1"))));
+            new ObservedState.Earlier(
+                List.of("StoreMember demo-1"), false, List.of(List.of("demo-1"))));
 
     record.getMetadata().setOwnerReferences(List.of());
     assertThat(look().leftovers().earlier())

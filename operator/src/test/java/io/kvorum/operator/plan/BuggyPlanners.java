@@ -12,7 +12,8 @@ final class BuggyPlanners {
 
   private BuggyPlanners() {}
 
-  private static Step next(DesiredState desired, ObservedState o, UnaryOperator<ObservedMember> seen) {
+  private static Step next(
+      DesiredState desired, ObservedState o, UnaryOperator<ObservedMember> seen) {
     return PlannerSimulationTest.sound(desired, withMembers(o, seen));
   }
 
@@ -55,7 +56,8 @@ final class BuggyPlanners {
         p.zone());
   }
 
-  private static ObservedMember with(ObservedMember m, StoreMemberRecord record, ReadResult<VolumeState> volume) {
+  private static ObservedMember with(
+      ObservedMember m, StoreMemberRecord record, ReadResult<VolumeState> volume) {
     return new ObservedMember(
         m.name(), m.serial(), m.seed(), m.createdAt(), record, m.pod(), volume, m.health());
   }
@@ -82,14 +84,16 @@ final class BuggyPlanners {
   }
 
   static Step ofRefusals(DesiredState desired, ObservedState o) {
-    return withRefused(desired, o, new ObservedState.Refused(o.refused().pod(), java.util.Map.of()));
+    return withRefused(
+        desired, o, new ObservedState.Refused(o.refused().pod(), java.util.Map.of()));
   }
 
   static Step ofTheNextPod(DesiredState desired, ObservedState o) {
     return withRefused(desired, o, new ObservedState.Refused("", o.refused().steps()));
   }
 
-  private static Step withRefused(DesiredState desired, ObservedState o, ObservedState.Refused refused) {
+  private static Step withRefused(
+      DesiredState desired, ObservedState o, ObservedState.Refused refused) {
     return PlannerSimulationTest.sound(
         desired,
         new ObservedState(
@@ -118,7 +122,8 @@ final class BuggyPlanners {
     if (!(step instanceof Step.SaveRecord(var name, var _, var record, var reason))) {
       return step;
     }
-    ObservedMember real = o.members().stream().filter(m -> m.name().equals(name)).findFirst().orElseThrow();
+    ObservedMember real =
+        o.members().stream().filter(m -> m.name().equals(name)).findFirst().orElseThrow();
     return new Step.SaveRecord(name, real.record(), record, reason);
   }
 
@@ -131,7 +136,9 @@ final class BuggyPlanners {
     Step step = PlannerSimulationTest.sound(desired, o);
     ClusterRecord.Replacement replaced = o.clusterRecord().lastReplacement();
     boolean begins = step instanceof Step.CreateRecord || step instanceof Step.CreatePod;
-    if (!begins || replaced == null || !(o.membership() instanceof ReadResult.Known<List<MemberListEntry>> l)) {
+    if (!begins
+        || replaced == null
+        || !(o.membership() instanceof ReadResult.Known<List<MemberListEntry>> l)) {
       return step;
     }
     return l.value().stream()

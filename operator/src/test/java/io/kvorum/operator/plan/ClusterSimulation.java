@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
 /// A Kubernetes and a store in one thread under one clock, in which steps have their effects.
 ///
 /// Invariants, checked at each effect: one cluster for life; no name announced twice; a membership
-/// change leaves a quorum of healthy voters where there was one; a Pod is taken from a healthy voter only
-/// while the others are a quorum; a volume is deleted only after its member has left the voters;
-/// where a quorum of the copies of the data exists, one exists after any step.
+/// change leaves a quorum of healthy voters where there was one; a Pod is taken from a healthy
+/// voter only while the others are a quorum; a volume is deleted only after its member has left the
+/// voters; where a quorum of the copies of the data exists, one exists after any step.
 final class ClusterSimulation {
 
   static final Duration CONNECTED_AFTER = Duration.ofSeconds(5);
@@ -84,7 +84,8 @@ final class ClusterSimulation {
         new DesiredState.Retention(false, false, true),
         DesiredState.ExistingVolumes.UNDECIDED,
         List.of(),
-        new DesiredState.FailurePolicy(true, Duration.ofMinutes(2), true, 5, Duration.ofMinutes(10)));
+        new DesiredState.FailurePolicy(
+            true, Duration.ofMinutes(2), true, 5, Duration.ofMinutes(10)));
   }
 
   void scale(int replicas) {
@@ -592,7 +593,8 @@ final class ClusterSimulation {
     switch (step) {
       case Step.ApplySupport support -> apply(support);
       case Step.Inherit _ -> kubernetes.inherit();
-      case Step.SaveClusterRecord(ClusterRecord clusterRecord, var _) -> save(clusterRecord, latchesVersion);
+      case Step.SaveClusterRecord(ClusterRecord clusterRecord, var _) ->
+          save(clusterRecord, latchesVersion);
       case Step.CreateRecord create -> create(create);
       case Step.SaveRecord save -> save(save);
       case Step.SaveRequest save -> save(save);
@@ -681,7 +683,8 @@ final class ClusterSimulation {
     assertThat(clusterRecord.bootstrapped() || !kubernetes.clusterRecord.bootstrapped())
         .as("bootstrapped stays true")
         .isTrue();
-    assertThat(clusterRecord.lastSerial()).isGreaterThanOrEqualTo(kubernetes.clusterRecord.lastSerial());
+    assertThat(clusterRecord.lastSerial())
+        .isGreaterThanOrEqualTo(kubernetes.clusterRecord.lastSerial());
     kubernetes.clusterRecord = clusterRecord;
     kubernetes.latchesVersion++;
   }
@@ -735,7 +738,8 @@ final class ClusterSimulation {
   }
 
   private void create(Step.CreatePod create) {
-    DesiredState spec = kubernetes.refused.contains(desired.templates().http()) ? accepted : desired;
+    DesiredState spec =
+        kubernetes.refused.contains(desired.templates().http()) ? accepted : desired;
     String template = spec.templates().of(create.peerScheme());
     boolean hasFiles = spec.peerScheme() == Scheme.HTTPS || create.peerScheme() == Scheme.HTTPS;
     if (kubernetes.pods.size() >= kubernetes.mostPods) {

@@ -315,7 +315,8 @@ final class FaultScenario {
       cache.removeFirst();
     }
     Seen seen = random.nextInt(5) == 0 ? stale(fresh) : cache.getLast();
-    ObservedState observed = random.nextInt(20) == 0 ? withoutList(seen.observed()) : seen.observed();
+    ObservedState observed =
+        random.nextInt(20) == 0 ? withoutList(seen.observed()) : seen.observed();
     Step step = planner.apply(world.desired, observed);
     if (observed.equals(fresh)) {
       status.judge(fresh, step);
@@ -373,7 +374,8 @@ final class FaultScenario {
         old.version());
   }
 
-  private static ReadResult<VolumeState> freshVolume(ObservedMember old, @Nullable ObservedMember now) {
+  private static ReadResult<VolumeState> freshVolume(
+      ObservedMember old, @Nullable ObservedMember now) {
     boolean absent = old.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Absent _);
     return absent && now != null ? now.volume() : old.volume();
   }
@@ -452,7 +454,9 @@ final class FaultScenario {
     if (world.store.formed() && dataStays && world.kubernetes.deadNodes.isEmpty()) {
       world.startOver(random.nextBoolean());
       world.decide(
-          random.nextBoolean() ? DesiredState.ExistingVolumes.ADOPT : DesiredState.ExistingVolumes.UNDECIDED);
+          random.nextBoolean()
+              ? DesiredState.ExistingVolumes.ADOPT
+              : DesiredState.ExistingVolumes.UNDECIDED);
       cache.clear();
       zombie = null;
     }

@@ -2,7 +2,6 @@ package io.kvorum.operator.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.operator.act.EventRecorder;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,8 +10,9 @@ import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/// A forecast names the steps that the operator then takes. They are taken in a [ClusterSimulation], which
-/// shares no code with the forecast's model: there Pods take time, and the store refuses steps.
+/// A forecast names the steps that the operator then takes. They are taken in a
+/// [ClusterSimulation], which shares no code with the forecast's model: there Pods take time, and
+/// the store refuses steps.
 final class ForecastTest {
 
   private static final int SEEDS = 300;

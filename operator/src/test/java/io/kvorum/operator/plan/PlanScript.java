@@ -95,7 +95,11 @@ final class PlanScript {
         member,
         line.containsKey("running")
             ? new OperationRequest.Progress(
-                OperationRequest.Phase.RUNNING, "Running", doing + member, member, id(Map.of("", member)))
+                OperationRequest.Phase.RUNNING,
+                "Running",
+                doing + member,
+                member,
+                id(Map.of("", member)))
             : OperationRequest.Progress.NONE,
         age == null ? null : ago(age));
   }
@@ -129,7 +133,8 @@ final class PlanScript {
   /// An hour of a day, of which the present moment is the first.
   private MaintenanceWindow window() {
     DayOfWeek day = DayOfWeek.valueOf(desired.getOrDefault("window", ""));
-    return new MaintenanceWindow(Set.of(day), LocalTime.MIDNIGHT, Duration.ofHours(1), ZoneOffset.UTC);
+    return new MaintenanceWindow(
+        Set.of(day), LocalTime.MIDNIGHT, Duration.ofHours(1), ZoneOffset.UTC);
   }
 
   private ObservedState observed() {
@@ -153,7 +158,8 @@ final class PlanScript {
         Integer.parseInt(cluster.getOrDefault("lastVoters", "" + voters)),
         "c1",
         leftovers(),
-        new ObservedState.Refused(cluster.getOrDefault("podRefused", "").replace('_', ' '), Map.of()),
+        new ObservedState.Refused(
+            cluster.getOrDefault("podRefused", "").replace('_', ' '), Map.of()),
         requests);
   }
 
@@ -188,7 +194,9 @@ final class PlanScript {
                 operation[1],
                 ago(operation.length > 2 ? operation[2] : "0m"),
                 "test"),
-        replaced.length < 2 ? null : new ClusterRecord.Replacement(replaced[0], ago(replaced[1]), "test"),
+        replaced.length < 2
+            ? null
+            : new ClusterRecord.Replacement(replaced[0], ago(replaced[1]), "test"),
         1);
   }
 
@@ -205,7 +213,8 @@ final class PlanScript {
     if (!line.containsKey("unlisted")) {
       String url = foreign ? "http://" + name + ":2380" : naming.peerUrl(name, scheme);
       listed.add(
-          new MemberListEntry(id(line), line.containsKey("unstarted") ? "" : name, url, learner, health));
+          new MemberListEntry(
+              id(line), line.containsKey("unstarted") ? "" : name, url, learner, health));
     }
     if (!foreign && !line.containsKey("norecord")) {
       members.add(
@@ -278,7 +287,8 @@ final class PlanScript {
           new ReadResult.Known<>(new VolumeState.Present("v", false, true, bytes, capacity));
       case "deleting" ->
           new ReadResult.Known<>(new VolumeState.Present("v", true, false, bytes, capacity));
-      default -> new ReadResult.Known<>(new VolumeState.Present("v", false, false, bytes, capacity));
+      default ->
+          new ReadResult.Known<>(new VolumeState.Present("v", false, false, bytes, capacity));
     };
   }
 

@@ -39,8 +39,10 @@ final class PlannerGoldenTest {
     private static String change(ClusterSimulation world, Golden.Case command) {
       switch (command.name()) {
         case "scale" -> world.scale(number(command, 0));
-        case "replace" -> world.ask(OperationRequest.Type.REPLACE_MEMBER, command.args().getFirst());
-        case "move-leader" -> world.ask(OperationRequest.Type.MOVE_LEADER, String.join("", command.args()));
+        case "replace" ->
+            world.ask(OperationRequest.Type.REPLACE_MEMBER, command.args().getFirst());
+        case "move-leader" ->
+            world.ask(OperationRequest.Type.MOVE_LEADER, String.join("", command.args()));
         case "cancel" -> world.kubernetes.requests.clear();
         case "kill" -> world.stop(pod(world, command), 137);
         case "delete-pod" -> deletePod(world, command.args().getFirst());
@@ -68,7 +70,8 @@ final class PlannerGoldenTest {
         default -> throw new IllegalArgumentException(command.name());
       }
       String limit = command.args().isEmpty() ? "" : command.args().getLast();
-      return awaitHealthyVoters(world, limit.endsWith("s") ? Duration.parse("PT" + limit) : LONGEST);
+      return awaitHealthyVoters(
+          world, limit.endsWith("s") ? Duration.parse("PT" + limit) : LONGEST);
     }
 
     private static int number(Golden.Case command, int at) {

@@ -26,7 +26,8 @@ final class PlannerSimulationTest {
 
   @Test
   void converges() {
-    Seeds.forEach(SEEDS, random -> new FaultScenario(random, PlannerSimulationTest::sound, o -> o).run());
+    Seeds.forEach(
+        SEEDS, random -> new FaultScenario(random, PlannerSimulationTest::sound, o -> o).run());
   }
 
   @Test
@@ -70,14 +71,17 @@ final class PlannerSimulationTest {
   Stream<DynamicTest> plantedBugsAreFound() {
     return Stream.of(
             new Bug(
-                "a failed read of the list is an empty list", PlannerSimulationTest::emptyForUnknown),
+                "a failed read of the list is an empty list",
+                PlannerSimulationTest::emptyForUnknown),
             new Bug("every member is believed to be well", PlannerSimulationTest::blindOptimist),
             new Bug("the cluster is never known to be formed", PlannerSimulationTest::forgetful),
             new Bug("a member is added without a record", PlannerSimulationTest::noRecord),
             new Bug("learners are promoted by removing one", PlannerSimulationTest::removesWell),
             new Bug("the serial is not remembered", PlannerSimulationTest::sameSerial),
             new Bug("a silent voter is never replaced", PlannerSimulationTest::neverReplaces),
-            new Bug("a volume that is being deleted counts as one that stays", BuggyPlanners::ofDeletion)
+            new Bug(
+                    "a volume that is being deleted counts as one that stays",
+                    BuggyPlanners::ofDeletion)
                 .shownBy("copies of the data"),
             new Bug("a volume that is being deleted is not left", BuggyPlanners::ofDeletedVolumes)
                 .shownBy("last step: Done"),
@@ -85,7 +89,8 @@ final class PlannerSimulationTest {
             new Bug("nobody asks whether the next Pod is taken", BuggyPlanners::ofTheNextPod),
             new Bug("time in which nobody looked counts", BuggyPlanners::ofPauses)
                 .shownBy("was waited for"),
-            new Bug("the old member goes before the new one has a node", BuggyPlanners::ofSuccessors),
+            new Bug(
+                "the old member goes before the new one has a node", BuggyPlanners::ofSuccessors),
             new Bug("members are dialled by TLS before all have the files", BuggyPlanners::ofFiles)
                 .shownBy("trouble in planned work"),
             new Bug("somebody else's volume is not seen", BuggyPlanners::ofForeignVolumes),
@@ -226,7 +231,8 @@ final class PlannerSimulationTest {
 
   private static Step removesWell(DesiredState desired, ObservedState o) {
     Step step = sound(desired, o);
-    return step instanceof Step.Wait && o.membership() instanceof ReadResult.Known<List<MemberListEntry>>(var l)
+    return step instanceof Step.Wait
+            && o.membership() instanceof ReadResult.Known<List<MemberListEntry>>(var l)
         ? l.stream()
             .filter(x -> x.health() instanceof MemberHealth.Silent)
             .findFirst()
@@ -264,7 +270,10 @@ final class PlannerSimulationTest {
   }
 
   static ObservedState with(
-      ObservedState o, List<ObservedMember> members, ClusterRecord clusterRecord, ReadResult<List<MemberListEntry>> list) {
+      ObservedState o,
+      List<ObservedMember> members,
+      ClusterRecord clusterRecord,
+      ReadResult<List<MemberListEntry>> list) {
     return new ObservedState(
         o.now(),
         clusterRecord,

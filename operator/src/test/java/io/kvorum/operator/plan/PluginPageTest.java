@@ -1,6 +1,5 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.status.StepResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.Serialization;
@@ -11,6 +10,7 @@ import io.kvorum.operator.kubectl.StatusView;
 import io.kvorum.operator.observe.ClusterView;
 import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.status.StatusBuilder;
+import io.kvorum.operator.status.StepResult;
 import io.kvorum.operator.tls.TlsState;
 import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.ProjectRoot;

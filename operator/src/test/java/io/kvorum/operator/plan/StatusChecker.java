@@ -1,12 +1,12 @@
 package io.kvorum.operator.plan;
 
-import io.kvorum.operator.status.StepResult;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.observe.ClusterView;
 import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.status.StatusBuilder;
+import io.kvorum.operator.status.StepResult;
 import io.kvorum.operator.tls.TlsState;
 import java.util.List;
 import java.util.Map;

@@ -74,9 +74,11 @@ final class PodTemplateTest {
   })
   void pod_namesOnlyTheIdsThatNobodyElseGivesIt(
       boolean openShift, String repository, Long user, Long volumeGroup) {
-    ClusterSettings settings = cluster(1, "{version: '1', image: {repository: " + repository + "}}", "{}");
+    ClusterSettings settings =
+        cluster(1, "{version: '1', image: {repository: " + repository + "}}", "{}");
     // A lost Pod may be made from the text in the status.
-    ClusterSettings restored = settings.onOpenShift(openShift).trusting("").ofPodText(settings.podText());
+    ClusterSettings restored =
+        settings.onOpenShift(openShift).trusting("").ofPodText(settings.podText());
     var context = podOfAnEarlierOperator(restored).getSpec().getSecurityContext();
     assertThat(context.getRunAsNonRoot()).isTrue();
     assertThat(context.getRunAsUser()).isEqualTo(user);
@@ -135,7 +137,8 @@ final class PodTemplateTest {
       ClusterSettings earlier = cluster(1, "{}", status);
 
       assertThat(
-              ClusterSettings.of(again, List.of(ClusterObjects.volume(earlier, "demo-1", 1, Scheme.HTTP)))
+              ClusterSettings.of(
+                      again, List.of(ClusterObjects.volume(earlier, "demo-1", 1, Scheme.HTTP)))
                   .tlsDefaults())
           .isEqualTo(status.equals("null"));
     }

@@ -30,7 +30,8 @@ final class OperatorOptionsTest {
     assertThat(ofVariables.namespaces()).containsExactly("a", "b");
     assertThat(ofVariables.electLeader()).isFalse();
 
-    OperatorOptions ofFlags = OperatorOptions.parse(List.of("--renewals", "2", "--namespaces=c"), variables);
+    OperatorOptions ofFlags =
+        OperatorOptions.parse(List.of("--renewals", "2", "--namespaces=c"), variables);
     assertThat(ofFlags.renewals()).isEqualTo(2);
     assertThat(ofFlags.namespaces()).containsExactly("c");
   }

@@ -20,7 +20,8 @@ final class RollingRestartLimitTest {
           true,
           "c1",
           3,
-          new ClusterRecord.Operation(1, ClusterRecord.Kind.UPDATE_MEMBER, "one-1", Instant.EPOCH, ""),
+          new ClusterRecord.Operation(
+              1, ClusterRecord.Kind.UPDATE_MEMBER, "one-1", Instant.EPOCH, ""),
           null,
           1);
   private static final Step BEGIN = new Step.SaveClusterRecord(RENEWS, "its template has changed");

@@ -18,7 +18,15 @@ final class ConditionsPageTest {
 
   private static final Path CODE = Path.of("src/main/java/io/kvorum/operator");
   private static final List<String> SOURCES =
-      List.of("status/StatusBuilder.java", "status/Conditions.java", "status/ClusterHealth.java", "status/MemberProblems.java", "status/StallDetector.java", "status/ErrorStatus.java", "plan/Stall.java", "plan/ClusterRecord.java");
+      List.of(
+          "status/StatusBuilder.java",
+          "status/Conditions.java",
+          "status/ClusterHealth.java",
+          "status/MemberProblems.java",
+          "status/StallDetector.java",
+          "status/ErrorStatus.java",
+          "plan/Stall.java",
+          "plan/ClusterRecord.java");
 
   /// In those files such words are the only strings in CamelCase.
   private static final Pattern IN_CODE = Pattern.compile("\"([A-Z][a-z][A-Za-z]+)\"");

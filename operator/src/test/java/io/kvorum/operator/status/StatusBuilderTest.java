@@ -6,16 +6,16 @@ import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.operator.observe.ClusterView;
-import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.ClusterRecord;
+import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.MemberListEntry;
 import io.kvorum.operator.plan.ObservedMember;
-import io.kvorum.operator.plan.StoreMemberRecord;
 import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.PodState.Trouble;
 import io.kvorum.operator.plan.ReadResult;
 import io.kvorum.operator.plan.Step;
+import io.kvorum.operator.plan.StoreMemberRecord;
 import io.kvorum.operator.plan.VolumeState;
 import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.tls.TlsState;
@@ -90,7 +90,8 @@ final class StatusBuilderTest {
     return condition(type, members, new ReadResult.Known<>(list));
   }
 
-  private static String condition(String type, List<ObservedMember> members, ReadResult<List<MemberListEntry>> list) {
+  private static String condition(
+      String type, List<ObservedMember> members, ReadResult<List<MemberListEntry>> list) {
     var observed =
         new ObservedState(
             Instant.EPOCH,
@@ -119,7 +120,8 @@ final class StatusBuilderTest {
     return "%s %s %s".formatted(found.getStatus(), found.getReason(), found.getMessage());
   }
 
-  private static ObservedMember member(int serial, StoreMemberRecord.Phase phase, PodState pod, MemberHealth health) {
+  private static ObservedMember member(
+      int serial, StoreMemberRecord.Phase phase, PodState pod, MemberHealth health) {
     return new ObservedMember(
         "demo-" + serial,
         serial,

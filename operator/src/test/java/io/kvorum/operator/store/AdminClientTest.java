@@ -124,7 +124,8 @@ final class AdminClientTest {
                 .build());
     try (var stores = new AdminClient()) {
       for (String form : List.of("sec1", "pkcs1", "pkcs8")) {
-        var endpoint = new MemberEndpoint("127.0.0.1", member.getPort(), "demo-1", secret(folder, form));
+        var endpoint =
+            new MemberEndpoint("127.0.0.1", member.getPort(), "demo-1", secret(folder, form));
         // A first handshake on a loaded machine may take longer than the operator waits at once.
         Await.until(
             "an answer to a key as " + form,
@@ -148,9 +149,11 @@ final class AdminClientTest {
 
   @Test
   void secretWithoutItsAuthority_isNamed() {
-    var tls = new MemberEndpoint.Certificates("demo-client", Map.of("tls.crt", "x", "tls.key", "x"));
+    var tls =
+        new MemberEndpoint.Certificates("demo-client", Map.of("tls.crt", "x", "tls.key", "x"));
     try (var stores = new AdminClient()) {
-      assertThat(stores.statuses(Map.of("demo-1", new MemberEndpoint("127.0.0.1", 1, "demo-1", tls))))
+      assertThat(
+              stores.statuses(Map.of("demo-1", new MemberEndpoint("127.0.0.1", 1, "demo-1", tls))))
           .containsEntry(
               "demo-1",
               new StatusOutcome.Silent(

@@ -15,10 +15,10 @@ import io.kvorum.node.net.tls.Trust;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
+import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.Plane;
 import io.kvorum.operator.pods.PodTemplate;
-import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.store.MemberEndpoint.Certificates;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -255,7 +255,8 @@ final class CertificateBundlesTest {
     Certificates theirs = issued(HOSTS);
     secret(BUNDLE, theirs);
 
-    assertThat(keep("null", 0).refusal()).endsWith(BUNDLE + " already exists and does not belong to this cluster");
+    assertThat(keep("null", 0).refusal())
+        .endsWith(BUNDLE + " already exists and does not belong to this cluster");
     assertThat(read(BUNDLE).pems()).isEqualTo(theirs.pems());
   }
 

@@ -345,7 +345,10 @@ final class MistakesTest {
             spec: {selector: {app: shop}, ports: [{port: 80}]}
         """);
     apply("shop", 1, "");
-    awaitCondition("shop", "Stalled", "Service shop-client already exists and does not belong to this cluster");
+    awaitCondition(
+        "shop",
+        "Stalled",
+        "Service shop-client already exists and does not belong to this cluster");
     kubernetes.awaitSettled("shop", 1, BOUND);
     assertThat(kubernetes.members("shop")).as("shop-1 was taken").containsExactly("shop-2");
     assertThat(kubernetes.kubectl("get", "svc", "shop-client", "-o", "jsonpath={.spec.selector}"))
@@ -382,7 +385,8 @@ final class MistakesTest {
     String before = kubernetes.kubectl(look);
 
     apply(cluster, 3, "");
-    awaitCondition(cluster, "Stalled", " " + name + " already exists and does not belong to this cluster");
+    awaitCondition(
+        cluster, "Stalled", " " + name + " already exists and does not belong to this cluster");
     kubernetes.kubectl("delete", "kvc", cluster, "--cascade=foreground");
 
     assertThat(kubernetes.kubectl(look)).isEqualTo(before);

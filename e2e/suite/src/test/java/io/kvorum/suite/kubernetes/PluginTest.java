@@ -46,7 +46,8 @@ final class PluginTest {
     String labelled = "replicas: 2, podTemplate: {metadata: {labels: {team: %s}}}";
     requirePlanComesTrue(labelled.formatted("a"), "2 of 2");
     assertThat(plan(labelled.formatted("a")).output()).contains("would do nothing");
-    assertThat(plan("replicas: 2, tls: {peer: {source: None}}").output()).contains("cannot be changed back");
+    assertThat(plan("replicas: 2, tls: {peer: {source: None}}").output())
+        .contains("cannot be changed back");
     assertThat(plan(labelled.formatted("'not valid'")))
         .returns(1, Program.Result::exitCode)
         .matches(result -> result.output().contains("refuse to create the new Pods"));
@@ -56,7 +57,8 @@ final class PluginTest {
     try (Program status = plugin("status", "plugged", "-w").start();
         Program logs = plugin("logs", "plugged", "-f").start()) {
       status.awaitLine("plugged is Healthy: 2 of 2 voters serve", BOUND);
-      assertThat(run("move-leader", "--to", "plugged-1")).contains("Succeeded: plugged-1 is the leader");
+      assertThat(run("move-leader", "--to", "plugged-1"))
+          .contains("Succeeded: plugged-1 is the leader");
       assertThat(run("replace", "plugged-1")).contains("the voters are plugged-2, plugged-3");
       status.awaitLine("plugged-3", BOUND);
       logs.awaitLine("plugged-3 {", BOUND);
