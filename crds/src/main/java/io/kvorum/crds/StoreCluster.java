@@ -11,7 +11,7 @@ import io.fabric8.kubernetes.model.annotation.ShortNames;
 import io.fabric8.kubernetes.model.annotation.Singular;
 import io.fabric8.kubernetes.model.annotation.Version;
 
-/// A replicated key-value store cluster. The package comment explains how to add a field.
+/// A replicated key-value store cluster: its desired state and its observed state.
 @JsonClassDescription(
     "A StoreCluster is a replicated key-value store with the etcd API. The operator"
         + " creates, scales, repairs and upgrades its members.")

@@ -16,6 +16,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The desired state of a cluster. Each field's description names its default.
+///
+/// To add a field, follow "Add a field to StoreCluster" in `CONTRIBUTING.md`.
 @JsonClassDescription("Desired state of the cluster.")
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)

@@ -7,7 +7,7 @@
 /// 3. `act` performs the step, with the objects that `pods` builds.
 /// 4. `status` computes the StoreCluster's status.
 ///
-/// The package comment of `io.kvorum.crds` explains how to add a field to StoreCluster.
+/// `CONTRIBUTING.md` explains how to add a field to StoreCluster.
 @NullMarked
 package io.kvorum.operator;
 
