@@ -20,44 +20,44 @@ metadata:
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
 rules:
-  # Clusters: the operator writes their status, and the finalizer that decides about their volumes.
+  # StoreClusters: the operator writes their status and manages the finalizer for their volumes.
   - apiGroups: [kvorum.io]
     resources: [storeclusters]
     verbs: [get, list, watch, patch]
-  # Its records of members.
+  # StoreMembers: the operator's records of the members.
   - apiGroups: [kvorum.io]
     resources: [storemembers]
     verbs: [get, list, watch, create, patch, delete]
-  # Operations: it carries them out, and deletes them when their time is over.
+  # StoreOperations: the operator runs them and deletes them when their TTL expires.
   - apiGroups: [kvorum.io]
     resources: [storeoperations]
     verbs: [get, list, watch, delete]
   - apiGroups: [kvorum.io]
     resources: [storeclusters/status, storemembers/status, storeoperations/status]
     verbs: [update]
-  # Members and their volumes. A patch labels a Pod with its role, or grows a volume.
+  # Members and their volumes. Patch is needed to set a Pod's role label and to expand a volume.
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims]
     verbs: [get, list, watch, create, patch, delete]
-  # Two Services, a ConfigMap and a disruption budget for each cluster. Kubernetes deletes them with it.
+  # Two Services, a ConfigMap and a disruption budget for each cluster. They are garbage-collected with the StoreCluster.
   - apiGroups: [""]
     resources: [services, configmaps]
     verbs: [get, list, watch, create, patch]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list, watch, create, patch]
-  # It writes Events about clusters, and reads those of a Pod that does not start.
+  # The operator writes Events for clusters, and reads the Events of Pods that fail to start.
   - apiGroups: [""]
     resources: [events]
     verbs: [list, create]
-  # Certificates, each Secret by its name.
+  # TLS Secrets, by name.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, update]
   - apiGroups: [cert-manager.io]
     resources: [certificates]
     verbs: [get, create, update]
-  # Whether the node of a silent member is ready, and its zone.
+  # To read the readiness and the zone of each member's node.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list, watch]
@@ -88,7 +88,7 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
-  # Who has `edit` may create Pods and read Secrets already, so this gives nothing more.
+  # The `edit` role can already create Pods and read Secrets, so this is no privilege escalation.
   - apiGroups: [kvorum.io]
     resources: [storeclusters, storeoperations]
     verbs: [get, list, watch, create, update, patch, delete]
@@ -125,7 +125,7 @@ metadata:
     app.kubernetes.io/instance: "kvorum"
     app.kubernetes.io/version: "0.1.0"
 rules:
-  # The Lease of the operator that acts. It is renewed by a patch, and given up by an update.
+  # The leader election Lease. It is renewed with patch and released with update.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
