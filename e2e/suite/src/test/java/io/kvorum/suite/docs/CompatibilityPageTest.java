@@ -206,7 +206,7 @@ final class CompatibilityPageTest {
   @Test
   void everyKnownWeakness_namesTestsThatExist() throws IOException {
     var rows =
-        section("Known weaknesses of etcd, and here").stream()
+        section("Known weaknesses of etcd").stream()
             .filter(line -> line.startsWith("| ") && !line.contains(" | shown by |"))
             .toList();
     assertThat(rows).hasSizeGreaterThan(40);
