@@ -567,7 +567,7 @@ final class ClusterSimulation {
 
   // ---- what is done
 
-  /// Carries out a step decided on an observation of that latches version, perhaps a while ago.
+  /// Carries out a step decided on an observation of that record version, perhaps a while ago.
   void perform(Step step, long latchesVersion) {
     boolean quorumBefore = hasQuorum();
     boolean dataBefore = copies() >= Situation.quorum(store.voters().size());
