@@ -5,12 +5,12 @@ import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.crds.StoreOperationSpec;
+import io.kvorum.node.net.time.GoDuration;
 import io.kvorum.operator.observe.OperationMapper;
 import io.kvorum.operator.plan.OperationRequest;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -128,8 +128,8 @@ abstract class OperationCommand implements Callable<Integer> {
     @Override
     public Duration convert(String text) {
       try {
-        return Duration.parse("PT" + text);
-      } catch (DateTimeParseException _) {
+        return GoDuration.parseSaturating(text);
+      } catch (IllegalArgumentException _) {
         throw new TypeConversionException(
             "'%s' is not a duration such as 90s or 1h30m".formatted(text));
       }

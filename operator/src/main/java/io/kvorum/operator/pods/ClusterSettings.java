@@ -15,6 +15,7 @@ import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.TlsPlaneSpec;
 import io.kvorum.crds.TlsSpec;
+import io.kvorum.node.net.time.GoDuration;
 import io.kvorum.operator.plan.DesiredState;
 import io.kvorum.operator.plan.MaintenanceWindow;
 import io.kvorum.operator.plan.Naming;
@@ -412,22 +413,8 @@ public final class ClusterSettings {
     }
   }
 
-  /// A duration such as `100ms`, `5m` or `1h`; validation let nothing else in.
+  /// Parses a duration of the spec. The CRD's patterns check its syntax, but not its size.
   static Duration duration(@Nullable String text, Duration fallback) {
-    if (text == null) {
-      return fallback;
-    }
-    int unit = 0;
-    while (unit < text.length() && Character.isDigit(text.charAt(unit))) {
-      unit++;
-    }
-    long count = Long.parseLong(text.substring(0, unit));
-    return switch (text.substring(unit)) {
-      case "ms" -> Duration.ofMillis(count);
-      case "s" -> Duration.ofSeconds(count);
-      case "m" -> Duration.ofMinutes(count);
-      case "h" -> Duration.ofHours(count);
-      default -> throw new IllegalArgumentException("not a duration: " + text);
-    };
+    return text == null ? fallback : GoDuration.parseSaturating(text);
   }
 }
