@@ -27,7 +27,7 @@ final class WatchBugsTest {
   /// The answer to a request for progress went past events that were already on their way. Here it
   /// promises what it says, whatever falls behind meanwhile.
   @Test
-  void issue15220_progressNeverOverhasRoomForEvents() {
+  void issue15220_progressNeverOvertakesEvents() {
     Seeds.forEach(SEEDS, random -> progressIsTrue(new HandDrivenHub(), random));
   }
 
@@ -90,7 +90,7 @@ final class WatchBugsTest {
 
   /// Watchers without an event of theirs did not count as up to date, and were told nothing.
   @Test
-  void issue17507_watcherWithoutEvents_hasSentFragmentsTheRevision() {
+  void issue17507_watcherWithoutEvents_isToldTheRevision() {
     HandDrivenHub.Client client = hub.new Client();
     client.watch("never", "", 0);
     hub.put("elsewhere");
