@@ -52,7 +52,7 @@ record Distribution(Path root) {
             .filter(jar -> !jar.toString().endsWith("-tests.jar"))
             .findFirst()
             .orElseThrow(() -> new LauncherException("the build left no jar in " + target));
-    String ownSuffix = main.getFileName().toString().replaceFirst("^.*?(-\\d)", "$1");
+    String version = main.getFileName().toString().replaceFirst("^.*?(-\\d.*)\\.jar$", "$1");
     var files = new ArrayList<>(List.of(main));
     files.addAll(FileTrees.list(target.resolve("lib"), "*"));
     var classpath = new ArrayList<String>();
@@ -60,7 +60,7 @@ record Distribution(Path root) {
       String name = "lib/" + file.getFileName();
       Path copy = generation.resolve(name);
       // The next build overwrites the project's own jars in place, so those are never linked.
-      if (Files.notExists(copy) && (name.endsWith(ownSuffix) || !link(copy, file))) {
+      if (Files.notExists(copy) && (name.contains(version) || !link(copy, file))) {
         Files.copy(file, copy);
       }
       if (name.endsWith(".jar")) {

@@ -42,11 +42,15 @@ final class DistributionTest {
 
   @Test
   void nextBuild_doesNotChangeAGeneration() throws IOException {
+    Path classified = root.resolve("node/sim/target/lib/core-1.0-fakes.jar");
+    jar(classified);
     Path generation = new Distribution(root).assemble();
 
     Files.writeString(root.resolve("operator/target/operator-1.0.jar"), "rebuilt");
+    Files.writeString(classified, "rebuilt");
 
     assertThat(hasManifest(generation.resolve("lib/operator-1.0.jar"))).isTrue();
+    assertThat(hasManifest(generation.resolve("lib/core-1.0-fakes.jar"))).isTrue();
   }
 
   @Test
