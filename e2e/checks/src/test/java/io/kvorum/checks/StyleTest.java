@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Order;
@@ -92,6 +93,17 @@ final class StyleTest {
       }
     }
     assertThat(found).isEmpty();
+  }
+
+  /// A search for a class name finds one class.
+  @Test
+  void classNames_areUnique() {
+    var byName = new TreeMap<String, List<Path>>();
+    for (Path file : sources()) {
+      byName.computeIfAbsent(file.getFileName().toString(), _ -> new ArrayList<>()).add(file);
+    }
+    byName.keySet().removeAll(List.of("Main.java", "package-info.java"));
+    assertThat(byName.values()).filteredOn(files -> files.size() > 1).isEmpty();
   }
 
   @Test

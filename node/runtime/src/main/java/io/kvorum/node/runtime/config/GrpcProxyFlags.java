@@ -73,8 +73,8 @@ final class GrpcProxyFlags {
           MEMBER,
           duration(Duration.ZERO),
           "5s",
-          "Minimum interval between a client's pings. Minimum interval between a"
-              + " client's pings. A client that pings more often is disconnected.");
+          "Minimum interval between a client's pings. A client that pings more often"
++ " is disconnected.");
   static final Flag<Duration> GRPC_KEEPALIVE_INTERVAL =
       works(
           "grpc-keepalive-interval",
