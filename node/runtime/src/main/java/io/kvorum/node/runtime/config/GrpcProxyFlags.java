@@ -74,7 +74,7 @@ final class GrpcProxyFlags {
           duration(Duration.ZERO),
           "5s",
           "Minimum interval between a client's pings. A client that pings more often"
-+ " is disconnected.");
+              + " is disconnected.");
   static final Flag<Duration> GRPC_KEEPALIVE_INTERVAL =
       works(
           "grpc-keepalive-interval",
