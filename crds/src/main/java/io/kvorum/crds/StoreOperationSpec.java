@@ -46,7 +46,7 @@ public record StoreOperationSpec(
             "Seconds after which a finished operation is deleted. Default: it is never deleted.")
         @Nullable Integer ttlSecondsAfterFinished) {
 
-  /// A StoreCluster of the same namespace.
+  /// A reference to a StoreCluster in the same namespace.
   @JsonIgnoreProperties(ignoreUnknown = true)
   public record ClusterRef(
       @Required

@@ -41,7 +41,7 @@ public record TlsPlaneSpec(
             "The cert-manager issuer. It must provide ca.crt. Required when source is CertManager.")
         @Nullable IssuerRef issuerRef) {
 
-  /// An issuer, as cert-manager's Certificate names it.
+  /// A reference to an issuer, like `issuerRef` in a cert-manager Certificate.
   @JsonIgnoreProperties(ignoreUnknown = true)
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record IssuerRef(
@@ -51,7 +51,7 @@ public record TlsPlaneSpec(
       @JsonPropertyDescription("API group of the issuer. Default: cert-manager.io.")
           @Nullable String group) {}
 
-  /// A Secret of the cluster's namespace.
+  /// A reference to a Secret in the cluster's namespace.
   @JsonIgnoreProperties(ignoreUnknown = true)
   public record SecretRef(
       @Required @Size(min = 1, max = 253) @JsonPropertyDescription("Name of the Secret.")

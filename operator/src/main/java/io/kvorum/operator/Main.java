@@ -79,7 +79,7 @@ public final class Main {
   private static void rememberNamesBriefly() {
     Security.setProperty("networkaddress.cache.negative.ttl", "0");
     Security.setProperty("networkaddress.cache.ttl", NAME_SECONDS);
-    // gRPC remembers them by itself, and looks here for how long.
+    // gRPC has its own DNS cache, and reads its TTL from this system property.
     System.setProperty("networkaddress.cache.ttl", NAME_SECONDS);
   }
 
@@ -143,7 +143,7 @@ public final class Main {
     leadership.configure(overrider);
     overrider
         .withKubernetesClient(client)
-        // The Lease is given up after the stop.
+        // The client is still needed after the stop, to release the Lease.
         .withCloseClientOnStop(false)
         .withReconciliationTerminationTimeout(SHUTDOWN_LIMIT)
         .withUseSSAToPatchPrimaryResource(false);

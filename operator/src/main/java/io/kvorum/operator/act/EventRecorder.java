@@ -23,7 +23,7 @@ public final class EventRecorder {
 
   private static final Logger LOG = LoggerFactory.getLogger(EventRecorder.class);
 
-  /// The conditions that are bad when they are true.
+  /// The conditions that report a problem when they are true.
   private static final Set<String> TROUBLES = Set.of("Stalled", "Degraded");
 
   private final KubernetesClient client;

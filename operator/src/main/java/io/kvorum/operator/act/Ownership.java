@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 /// A cluster can also adopt the orphaned objects of a previous cluster with the same name.
 public final class Ownership {
 
-  /// Records are last: while one is left, the rest is looked for.
+  /// The types to adopt. StoreMembers come last: while an orphaned one remains, an interrupted
+  /// adoption is resumed.
   private static final List<Class<? extends HasMetadata>> TYPES =
       List.of(
           PersistentVolumeClaim.class,
@@ -41,7 +42,7 @@ public final class Ownership {
           PodDisruptionBudget.class,
           StoreMember.class);
 
-  /// A finalizer of Kubernetes' garbage collector.
+  /// The finalizer that Kubernetes sets during an orphaning deletion.
   private static final String ORPHANS = "orphan";
 
   private static final PatchContext JSON_PATCH =
@@ -105,7 +106,7 @@ public final class Ownership {
         .get();
   }
 
-  /// Marks one of the records and volumes that are not as they would be written now.
+  /// Repairs the labels and owner references of one StoreMember or volume.
   StepOutcome mark(ClusterSettings settings) {
     Stream.concat(
             unlabelled(settings),
@@ -115,8 +116,8 @@ public final class Ownership {
     return new StepOutcome.Made();
   }
 
-  /// The records and volumes whose labels somebody took off. A record is known by its owner, a
-  /// volume by the UID in its record.
+  /// The StoreMembers and volumes whose labels were removed. A StoreMember is recognized by its
+  /// owner reference, and a volume by the UID in its StoreMember.
   private Stream<HasMetadata> unlabelled(ClusterSettings settings) {
     return client
         .resources(StoreMember.class)
@@ -145,8 +146,8 @@ public final class Ownership {
         .filter(volume -> Labels.areOf(settings, volume.getMetadata().getLabels()));
   }
 
-  /// Takes over everything one earlier cluster left: the one whose members run, if there are any.
-  /// Volumes of others stay as they are.
+  /// Adopts the orphaned objects of one previous cluster, preferring one that left StoreMembers.
+  /// Volumes of other previous clusters are not changed.
   StepOutcome inherit(ClusterSettings settings) {
     Stream.of(StoreMember.class, PersistentVolumeClaim.class)
         .flatMap(type -> orphans(settings, type))
@@ -179,7 +180,7 @@ public final class Ownership {
         .filter(object -> Labels.isFor(settings.naming(), object));
   }
 
-  /// Gives an object the labels and the owner that it has in a living cluster.
+  /// Sets the labels and owner reference that the object should have while the cluster exists.
   void claim(ClusterSettings settings, HasMetadata object) {
     claim(settings, object, !(object instanceof PersistentVolumeClaim));
   }

@@ -12,20 +12,21 @@ import java.util.stream.Collectors;
 /// they are retried.
 public final class RejectedSteps {
 
-  /// A quota may be raised and a policy changed without a sign to the operator.
+  /// The operator gets no event when a quota is raised or a policy changes, so it retries.
   private static final Duration TRIED_AGAIN_AFTER = Duration.ofSeconds(30);
 
-  /// A cache that is behind catches up in fewer tries. More would keep other repairs waiting.
+  /// A stale cache catches up in fewer attempts. A higher limit would delay other repairs.
   private static final int MOST_CONFLICTS = 5;
 
   private record Refusal(String why, Instant at) {}
 
   private final Map<Step, Refusal> steps = new LinkedHashMap<>();
 
-  /// How often each step ended in a conflict since it was last made, or nothing was left to do.
+  /// The number of conflicts per step. A count is reset when its step no longer conflicts, and all
+  /// are reset when the planner is done.
   private final Map<Step, Integer> conflicts = new HashMap<>();
 
-  /// Remembers what became of a step, and returns it. One conflict too many counts as a refusal.
+  /// Records and returns a step's outcome. Too many conflicts count as a rejection.
   public StepOutcome note(Step step, StepOutcome outcome, Instant now) {
     if (outcome instanceof StepOutcome.Conflict(String why)) {
       return conflicts.merge(step, 1, Integer::sum) < MOST_CONFLICTS

@@ -77,7 +77,8 @@ public final class StepExecutor {
     }
   }
 
-  /// Asks the API itself: a cache may not know yet that the cluster was formed.
+  /// Reads from the API server, because the cache may not show yet that the cluster has
+  /// bootstrapped.
   private boolean isUpToDate(ClusterSettings settings, ClusterView view) {
     StoreCluster there =
         client
@@ -183,7 +184,7 @@ public final class StepExecutor {
     }
   }
 
-  /// A member is in the store's list only with a record: caches may show one that is gone.
+  /// Adds a learner only if its StoreMember exists. The cache may still show a deleted one.
   private StepOutcome announce(ClusterSettings settings, ClusterView view, Step.AddLearner add) {
     StoreMember there =
         client
@@ -196,8 +197,8 @@ public final class StepExecutor {
         : onStore(view, null, endpoint -> stores.addLearner(endpoint, add.peerUrl()));
   }
 
-  /// Compares resource versions, because a record may have changed and changed back. A late write
-  /// would then date an outage from before the member's recovery.
+  /// Compares resource versions, because a StoreMember may have changed and changed back. A stale
+  /// write would then record an outage that started before the member recovered.
   private StepOutcome save(String namespace, ClusterView view, Step.SaveRecord save) {
     StoreMember there =
         client.resources(StoreMember.class).inNamespace(namespace).withName(save.member()).get();
@@ -219,7 +220,7 @@ public final class StepExecutor {
     return written(client.resource(there).updateStatus());
   }
 
-  /// Only over the progress that was seen: a late write would start a finished operation again.
+  /// Writes only if the progress is as observed. A stale write would restart a finished operation.
   private StepOutcome save(String namespace, Step.SaveRequest save, Instant now) {
     OperationRequest seen = save.request();
     StoreOperation there =
@@ -270,7 +271,8 @@ public final class StepExecutor {
         .build();
   }
 
-  /// A Pod whose volume stays is deleted only while that is so: caches may be behind.
+  /// Does not delete a Pod whose volume should be kept but is being deleted. The cache may not show
+  /// that deletion yet.
   private StepOutcome delete(String namespace, Step.DeletePod delete) {
     String name = delete.member();
     if (!delete.withVolume()) {
@@ -287,7 +289,7 @@ public final class StepExecutor {
     return new StepOutcome.Made();
   }
 
-  /// Only the object that was seen: one made meanwhile under the same name stays.
+  /// Deletes the object only if it has the observed UID, so a recreated object is kept.
   private static <T extends HasMetadata> StepOutcome delete(
       Resource<T> resource, String name, String uid) {
     T there = resource.get();
@@ -305,7 +307,8 @@ public final class StepExecutor {
     return new StepOutcome.Made();
   }
 
-  /// The call goes to the member with this ID, or to the leader by its own word.
+  /// Calls the member with this ID. If `id` is null, calls the member that reports itself as
+  /// leader.
   private StepOutcome onStore(
       ClusterView view, @Nullable String id, Consumer<MemberEndpoint> call) {
     for (ObservedMember member : view.observed().members()) {

@@ -3,7 +3,7 @@ package io.kvorum.operator.act;
 /// The result of performing a step.
 public sealed interface StepOutcome {
 
-  /// The write was made, or had been made before.
+  /// The write succeeded, now or earlier.
   record Made() implements StepOutcome {}
 
   /// Kubernetes rejected the write, and would reject it again.

@@ -27,9 +27,9 @@ public final class KubernetesClients {
 
   private KubernetesClients() {}
 
-  /// A client that logs in as kubectl would. The library alone reads only RSA keys, while k3s and
-  /// Talos give their users other kinds: so the client certificate is taken out of `config` and
-  /// read here.
+  /// Creates a client that authenticates as kubectl does. The fabric8 library reads only RSA keys,
+  /// but k3s and Talos issue other key types. So this method removes the client certificate from
+  /// `config` and loads it itself.
   ///
   /// @throws KubernetesClientException if a certificate or the key cannot be read
   public static KubernetesClient of(Config config) {
@@ -58,7 +58,7 @@ public final class KubernetesClients {
     }
   }
 
-  /// A kubeconfig holds the text in base64, and a credential plugin gives it as it is.
+  /// A kubeconfig holds base64-encoded PEM, and a credential plugin returns plain PEM.
   private static String pem(@Nullable String data, @Nullable String file) throws IOException {
     if (data == null || data.isEmpty()) {
       return file == null || file.isEmpty() ? "" : Files.readString(Path.of(file));
@@ -70,7 +70,7 @@ public final class KubernetesClients {
 
   private static KeyManager[] identity(String chain, String key)
       throws IOException, GeneralSecurityException {
-    // PKCS12 would spend a tenth of a second on encrypting what never leaves memory.
+    // PKCS12 would take about 100 ms to encrypt a key that never leaves memory.
     KeyStore store = KeyStore.getInstance("JKS");
     store.load(null, NO_PASSWORD);
     store.setKeyEntry(

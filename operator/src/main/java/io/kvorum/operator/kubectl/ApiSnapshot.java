@@ -49,7 +49,7 @@ import java.util.TreeMap;
 /// members' responses are reconstructed from the cluster's status.
 final class ApiSnapshot implements ObjectCache, MemberStatusSource {
 
-  /// What the API says to somebody who may not create Pods.
+  /// The API server's error text for a user who may not create Pods.
   private static final String NO_RIGHT = "cannot create resource \"pods\"";
 
   private final PluginClient api;
@@ -59,7 +59,7 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
   private final OpenShift openShift;
   private boolean knowsNodes = true;
 
-  /// `live` is the cluster as it is stored; a new one as it would be.
+  /// `live` is the stored cluster or, for a new cluster, what would be stored.
   ApiSnapshot(PluginClient api, StoreCluster live) {
     this.api = api;
     this.live = live;
@@ -72,7 +72,7 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
         .under(new PodPolicy(defaultRepository(), List.of(), true));
   }
 
-  /// The operator's flag `--store-repository`, as far as the members' Pods show it.
+  /// The value of the operator's `--store-repository` flag, inferred from the members' Pods.
   private String defaultRepository() {
     ImageSpec image = live.getSpec().image();
     return all(Pod.class).stream()
@@ -108,12 +108,12 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
         seen.requests());
   }
 
-  /// What the caller's rights kept out of sight.
+  /// Notes on what could not be checked with the caller's permissions.
   Set<String> notes() {
     return notes;
   }
 
-  /// Services and budget count as written for the stored spec.
+  /// Assumes that the existing Services and PodDisruptionBudget match the stored spec.
   private AppliedObjects applied() {
     ClusterSettings stored = settings(live);
     var applied = new AppliedObjects();

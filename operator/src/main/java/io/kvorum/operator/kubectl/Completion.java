@@ -31,7 +31,7 @@ final class Completion {
   void complete(List<String> words, PrintWriter out) {
     String begun = words.isEmpty() ? "" : words.getLast();
     List<String> before = words.subList(0, Math.max(0, words.size() - 1));
-    // The words so far set the namespace and the context, though the line is not whole.
+    // Parse the incomplete command line, because it may set the namespace and the context.
     root.getCommandSpec().parser().collectErrors(true);
     root.getSubcommands().values().forEach(c -> c.getCommandSpec().parser().collectErrors(true));
     CommandSpec command =
@@ -47,7 +47,7 @@ final class Completion {
     try {
       candidates(command, wanted).filter(word -> word.startsWith(begun)).forEach(out::println);
     } catch (PluginException | KubernetesClientException _) {
-      // The shell has no place for an error; the command will tell it.
+      // Completion cannot show an error. The command reports it when it runs.
     }
     out.println(wanted.equals("FILE") ? OFFER_FILES : NO_FILES);
   }

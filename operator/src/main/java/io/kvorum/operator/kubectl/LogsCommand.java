@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
     })
 final class LogsCommand implements Callable<Integer> {
 
-  /// Kvorum and upstream etcd both write the time of a line so.
+  /// The timestamp of a log line, in both Kvorum and upstream etcd.
   private static final Pattern TIME =
       Pattern.compile("\"ts\":\"(\\d{4}-\\d\\d-\\d\\dT[\\d:.]{8,18}Z)\"");
 
@@ -87,7 +87,7 @@ final class LogsCommand implements Callable<Integer> {
     return 0;
   }
 
-  /// A member whose log cannot be read, as on a lost node, hides no other member's.
+  /// Prints the logs that can be read, even if some cannot (for example, on a lost node).
   private void print(StoreCluster cluster) {
     List<Pod> pods = api.objects(Pod.class, cluster);
     if (pods.isEmpty()) {
@@ -112,7 +112,7 @@ final class LogsCommand implements Callable<Integer> {
     missing.forEach(out::println);
   }
 
-  /// A line without a time stays behind the line before it.
+  /// A line without a timestamp inherits that of the previous line.
   private static List<Line> lines(Pod pod, String log) {
     var lines = new ArrayList<Line>();
     Instant time = Instant.MIN;
@@ -137,7 +137,7 @@ final class LogsCommand implements Callable<Integer> {
     }
   }
 
-  /// What tells one run of a member's container from the next; empty while it waits to start.
+  /// Identifies the current run of a member's container. Empty while the container waits to start.
   private static Optional<String> run(Pod pod) {
     return pod.getStatus().getContainerStatuses().stream()
         .filter(each -> each.getName().equals(PodTemplate.CONTAINER))
@@ -167,7 +167,7 @@ final class LogsCommand implements Callable<Integer> {
             .withName(PluginClient.name(pod))
             .inContainer(PodTemplate.CONTAINER);
     TimeTailPrettyLoggable run = previous ? container.terminated() : container;
-    // Else the library waits for a Pod that is not ready, whose log is wanted most.
+    // By default the library waits for the Pod to be ready, but an unready Pod's log matters most.
     return (lines < 0 ? run : run.tailingLines(lines)).withReadyWaitTimeout(0);
   }
 }

@@ -41,7 +41,7 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
-    // The libraries log what they also throw.
+    // Turn off library logging: the libraries log the same errors that they throw.
     System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
     System.setProperty("slf4j.internal.verbosity", "ERROR");
     System.exit(

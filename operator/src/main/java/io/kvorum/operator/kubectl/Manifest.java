@@ -27,7 +27,7 @@ record Manifest(ObjectNode object) {
 
   private static final YAMLMapper YAML = new YAMLMapper();
 
-  /// The StoreClusters among the documents of a file; `-` is standard input.
+  /// Reads the StoreClusters in a YAML file. `-` means standard input.
   static List<Manifest> read(String file) {
     try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
       List<Manifest> found =
@@ -74,7 +74,7 @@ record Manifest(ObjectNode object) {
       return json.convertValue(made, StoreCluster.class);
     }
     String last = live.getMetadata().getAnnotations().get(LAST_APPLIED);
-    // kubectl removes only what it has applied itself.
+    // `kubectl apply` removes only the fields that it applied earlier.
     JsonNode before = json.unmarshal(last == null ? "{}" : last, JsonNode.class);
     ObjectNode patch = object.deepCopy().without(List.of("metadata", "status"));
     removeDropped(patch.withObjectProperty("spec"), before.path("spec"));
@@ -89,7 +89,7 @@ record Manifest(ObjectNode object) {
             patch.toString());
   }
 
-  /// Makes a merge patch remove the fields that were applied before and are not there any more.
+  /// Sets fields to null in the merge patch if they were applied before and are now absent.
   private static void removeDropped(ObjectNode patch, JsonNode before) {
     before
         .properties()

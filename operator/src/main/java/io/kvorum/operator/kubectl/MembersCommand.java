@@ -17,7 +17,7 @@ import picocli.CommandLine.Mixin;
 @Command(name = "members", description = "List the members and their IDs.")
 final class MembersCommand implements Runnable {
 
-  /// A member, and where it belongs.
+  /// A member with its namespace and cluster.
   record Item(String namespace, String cluster, @JsonUnwrapped MemberStatus member) {}
 
   @Mixin private final ClusterSelection selection = new ClusterSelection();

@@ -21,11 +21,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
-/// A command that creates a StoreOperation and follows it. The operator does the work, and goes on
-/// when the command is interrupted.
+/// A command that creates a StoreOperation and follows it. The operator does the work, and
+/// continues if the command is interrupted.
 abstract class OperationCommand implements Callable<Integer> {
 
-  /// Long enough to look up the next day what happened.
+  /// Keeps a finished operation long enough to inspect it the next day.
   private static final int TTL_SECONDS = 24 * 60 * 60;
 
   @Mixin private final OutputOption output = new OutputOption();
@@ -123,7 +123,7 @@ abstract class OperationCommand implements Callable<Integer> {
     }
   }
 
-  /// A duration as kubectl takes it.
+  /// Parses a duration in kubectl's syntax.
   static final class Span implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
@@ -144,7 +144,7 @@ abstract class OperationCommand implements Callable<Integer> {
     return member.substring(0, member.lastIndexOf('-'));
   }
 
-  /// A mistyped member leaves no failed operation behind.
+  /// Checks the member's name first, so that a typo does not leave a failed operation behind.
   static StoreOperationSpec.ClusterRef reference(StoreCluster cluster, @Nullable String member) {
     List<String> members =
         StatusView.members(cluster.getStatus()).stream()

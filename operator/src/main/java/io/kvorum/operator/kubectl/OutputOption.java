@@ -15,7 +15,7 @@ final class OutputOption {
 
   private static final String BETWEEN_COLUMNS = "   ";
 
-  /// The formats for programs.
+  /// The machine-readable output formats.
   enum Format {
     JSON,
     YAML
@@ -27,7 +27,7 @@ final class OutputOption {
       description = "Output format. Default: human-readable text.")
   @Nullable Format format;
 
-  /// Prints the value for programs, or the text for people.
+  /// Prints `value` as JSON or YAML if `-o` is set, and `text` otherwise.
   void print(PrintWriter out, Object value, String text) {
     out.print(
         switch (format) {
@@ -46,7 +46,7 @@ final class OutputOption {
     }
   }
 
-  /// Rows of equal length, with the columns aligned.
+  /// Formats rows as aligned columns. All rows must have the same length.
   static String table(List<List<String>> rows) {
     int[] widths =
         IntStream.range(0, rows.getFirst().size())

@@ -86,7 +86,7 @@ final class PlanCommand implements Callable<Integer> {
     return PlanView.of(live, edited, observed, Forecast.of(settings.desired(), observed), notes);
   }
 
-  /// Where the operator may do more or less than the plan says.
+  /// Notes on where the operator's actions may differ from the plan.
   private static List<String> notes(
       @Nullable StoreClusterStatus status,
       ClusterSettings stored,

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /// The output of `plan`: the steps that matter to a user, and their effect on availability.
 ///
 /// @param outcome `Done`, `Waits`, `Refused` or `Unknown`
-/// @param lowestMayFail the fewest voters that may fail at any point; below 0 the store does not
-///   serve then. Null if there is no store yet, or no step.
+/// @param lowestMayFail the lowest failure tolerance during the plan, in voters. A negative value
+///     means an outage. Null if there is no store yet, or no step.
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record PlanView(
     String namespace,
@@ -37,8 +37,8 @@ public record PlanView(
     @Nullable Integer lowestMayFail,
     List<String> notes) {
 
-  /// One step. `action` is the reason of the Event that the operator writes for it, if it writes
-  /// one; `mayFail` holds after the step.
+  /// One step. `action` is the reason of the step's Event, if it has one. `mayFail` is the failure
+  /// tolerance after the step.
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Row(String action, String target, @Nullable Integer mayFail, String why) {}
 
@@ -133,7 +133,7 @@ public record PlanView(
     return member.pod() instanceof PodState.Present && has(rows, "CreatePod", member);
   }
 
-  /// A claim that is deleted already goes with the member's Pod.
+  /// A claim that is already marked for deletion is lost when the member's Pod is deleted.
   private static boolean losesVolume(ObservedMember member, List<Row> rows) {
     return has(rows, "DeleteVolume", member)
         || (DataSafety.losesVolumeWithPod(member) && has(rows, "DeletePod", member));

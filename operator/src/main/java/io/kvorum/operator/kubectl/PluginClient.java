@@ -52,7 +52,7 @@ final class PluginClient implements AutoCloseable {
   KubernetesClient client() {
     if (client == null) {
       Config config = config();
-      // Somebody waits for the answer, and can ask again.
+      // Fail fast: the user is waiting and can run the command again.
       config.setRequestRetryBackoffLimit(0);
       config.setUserAgent("kubectl-kvorum/" + OperatorVersion.get());
       client = KubernetesClients.of(config);
@@ -63,7 +63,7 @@ final class PluginClient implements AutoCloseable {
   private Config config() {
     Config config = kubeconfig == null ? Config.autoConfigure(context) : read(kubeconfig);
     NamedContext chosen = config.getCurrentContext();
-    // The library would go on with the current context, which may be another Kubernetes.
+    // The library would fall back to the current context, which may be a different cluster.
     if (context != null && (chosen == null || !context.equals(chosen.getName()))) {
       throw new PluginException(
           "the kubeconfig has no context %s; kubectl config get-contexts lists them"
@@ -89,7 +89,7 @@ final class PluginClient implements AutoCloseable {
         : Objects.requireNonNullElse(client().getNamespace(), "default");
   }
 
-  /// The cluster of this name; without a name all clusters. There is at least one.
+  /// The clusters with this name, or all clusters if `name` is null. Throws if there are none.
   List<StoreCluster> clusters(@Nullable String name, boolean allNamespaces) {
     var all = client().resources(StoreCluster.class);
     StoreCluster named =
@@ -112,7 +112,7 @@ final class PluginClient implements AutoCloseable {
     return found;
   }
 
-  /// The cluster of this name; without a name the only one of the namespace.
+  /// The cluster with this name, or the namespace's only cluster if `name` is null.
   StoreCluster cluster(@Nullable String name) {
     List<StoreCluster> found = clusters(name, false);
     if (found.size() > 1) {
@@ -123,7 +123,7 @@ final class PluginClient implements AutoCloseable {
     return found.getFirst();
   }
 
-  /// The objects of a type that bear the cluster's label, by name.
+  /// The objects of a type that have the cluster's label, sorted by name.
   <T extends HasMetadata> List<T> objects(Class<T> type, StoreCluster cluster) {
     return client()
         .resources(type)
@@ -167,7 +167,7 @@ final class PluginClient implements AutoCloseable {
     return clusters.stream().map(PluginClient::name).distinct().collect(Collectors.joining(", "));
   }
 
-  /// What went wrong, and what to do about it.
+  /// Turns a failure into a message that says what went wrong and what to do.
   String explain(Exception failure) {
     if (failure instanceof PluginException) {
       return String.valueOf(failure.getMessage());

@@ -17,7 +17,8 @@ final class Redaction {
 
   static final String HIDDEN = "REDACTED";
 
-  /// The name of a variable, flag or annotation whose value is a secret, and not where one lies.
+  /// Matches the name of a variable, flag or annotation that holds a secret, but not one that holds
+  /// the path to a secret.
   private static final Pattern SECRET_NAME =
       Pattern.compile(
           "(?i)(?!.*(file|path|dir|cluster.token)$).*(pass|pwd|secret|token|key|credential|auth|private|dsn).*");
@@ -30,7 +31,7 @@ final class Redaction {
 
   private static final Pattern URL_PASSWORD = Pattern.compile("://[^/\\s:@]*:(?<value>[^/\\s@]+)@");
 
-  /// These hold a second copy of a spec as text, or are only noise.
+  /// Fields that are removed, because they duplicate a spec as text or are only noise.
   private static final List<String> LEFT_OUT =
       List.of(Manifest.LAST_APPLIED, "acceptedPod", "managedFields");
 
@@ -39,7 +40,7 @@ final class Redaction {
 
   private final Set<String> secrets = new HashSet<>();
 
-  /// Hides the secrets in the tree, and remembers them.
+  /// Redacts the secrets in the tree, and remembers them for `scrub`.
   void hide(JsonNode tree) {
     if (tree instanceof ObjectNode object) {
       object.remove(LEFT_OUT);
@@ -82,7 +83,7 @@ final class Redaction {
         .replaceAll(found -> "://" + hidden(found.group("value")) + "@");
   }
 
-  /// A harmless value may hold further assignments.
+  /// A value that is not secret may itself contain assignments.
   private String withoutSecrets(MatchResult assignment) {
     String name = assignment.group("name");
     String value = assignment.group("value");
@@ -90,7 +91,7 @@ final class Redaction {
     return name + assignment.group("between") + (hides ? hidden(value) : withoutSecrets(value));
   }
 
-  /// The text without the secrets that any object had, and without those that show as such.
+  /// Redacts the secrets that were found in objects, and anything else that looks like a secret.
   String scrub(String text) {
     String rest = withoutSecrets(text);
     for (String secret :

@@ -49,7 +49,7 @@ import picocli.CommandLine.Parameters;
     })
 final class ReportCommand implements Runnable {
 
-  /// Of each container, so that a report stays small enough to attach.
+  /// The limit on log lines per container, so that a report stays small enough to attach.
   private static final int MOST_LINES = 10_000;
 
   @Parameters(
@@ -119,7 +119,7 @@ final class ReportCommand implements Runnable {
     }
   }
 
-  /// Those of the cluster, and of Pods and claims of its members, also of members that have left.
+  /// The Events of the cluster and of its members' Pods and claims, including former members.
   private List<Event> events(StoreCluster cluster) {
     var naming = new Naming(PluginClient.name(cluster), api.namespace());
     return api.client().v1().events().inNamespace(naming.namespace()).list().getItems().stream()
@@ -179,7 +179,7 @@ final class ReportCommand implements Runnable {
     return log.tailingLines(MOST_LINES).withReadyWaitTimeout(0).getLog();
   }
 
-  /// What cannot be read ends no report: it is wanted when things are broken.
+  /// A read error does not abort the report, because reports are needed when things are broken.
   private void add(String path, Supplier<String> reading) {
     try {
       files.put(path, reading.get());

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The output of `status`: the cluster's status, and what to do next.
 ///
-/// @param details why the verdict is what it is, and what else is worth knowing
+/// @param details the reasons for the verdict, and other useful facts
 public record StatusView(
     String namespace,
     String name,
@@ -70,7 +70,7 @@ public record StatusView(
     return names.isEmpty() ? "" : ", and no response from " + names;
   }
 
-  /// The voters that do not answer: only one that answers has a version.
+  /// The voters that are not responding. The status has a version only for a responding member.
   private static Stream<MemberStatus> down(StoreClusterStatus status) {
     return members(status).stream().filter(m -> "Voter".equals(m.role()) && m.version() == null);
   }
@@ -111,7 +111,7 @@ public record StatusView(
     };
   }
 
-  /// Whether a member is down that the operator may not replace by itself.
+  /// Whether a member is down and the failure policy forbids replacing it automatically.
   private static boolean isManual(StoreCluster cluster, String stall) {
     var policy = cluster.getSpec().failurePolicy();
     return List.of("MemberDown", "Unschedulable", "CannotStart").contains(stall)
@@ -202,7 +202,7 @@ public record StatusView(
         : "down for " + age(Duration.between(Instant.parse(member.downSince()), now));
   }
 
-  /// In one unit, as kubectl shows ages.
+  /// Formats a duration in a single unit, as kubectl shows ages.
   static String age(Duration time) {
     if (time.toMinutes() < 2) {
       return Math.max(0, time.toSeconds()) + "s";

@@ -15,9 +15,9 @@ import java.util.Set;
 
 /// The values behind one cluster's gauges: its status, and numbers that the status lacks.
 ///
-/// @param wanted the voters that the spec asks for
-/// @param zones how many zones have a voter that is ready
-/// @param expiries when the certificate of each encrypted plane expires
+/// @param wanted the number of voters in the spec
+/// @param zones the number of zones with a ready voter
+/// @param expiries when the certificate of each TLS plane expires
 public record ClusterFigures(
     StoreClusterStatus status,
     int wanted,
@@ -25,7 +25,7 @@ public record ClusterFigures(
     long zones,
     Map<Plane, Instant> expiries) {
 
-  /// The reasons of `Available` while nobody can count on the cluster.
+  /// The reasons of `Available` that mean the cluster is not expected to serve.
   private static final Set<String> NOT_IN_SERVICE = Set.of("Forming", "Hibernated");
 
   public static ClusterFigures of(
@@ -53,7 +53,7 @@ public record ClusterFigures(
     return Objects.requireNonNullElse(status.conditions(), List.of());
   }
 
-  /// Whether a failure of the cluster is worth waking somebody.
+  /// Whether the cluster is expected to serve, so that a failure should raise an alert.
   boolean isInService() {
     return !paused
         && conditions().stream()

@@ -21,7 +21,7 @@ final class ClusterGauges {
   private final Map<ResourceID, ClusterFigures> clusters;
   private final InstantSource clock;
 
-  /// Takes one series of a cluster, with the labels that follow `namespace` and `name`.
+  /// Receives one series of a cluster. `labels` are the values after `namespace` and `name`.
   private interface Series {
     void add(double value, String... labels);
   }

@@ -32,15 +32,15 @@ import org.jspecify.annotations.Nullable;
 
 /// The metrics of the operator; docs/run/metrics.md lists them.
 ///
-/// Only a reconciliation adds series of a cluster. So an operator on standby has none, and one that
-/// loses its lease exits.
+/// Only a reconciliation adds per-cluster series, so an operator on standby has none. An operator
+/// that loses its Lease exits.
 public final class OperatorMetrics implements Metrics {
 
   public static final String CONTENT_TYPE = PrometheusTextFormatWriter.CONTENT_TYPE;
 
   private static final double[] RECONCILE_SECONDS = {0.01, 0.025, 0.05, 0.1, 0.25, 1, 2.5, 10};
 
-  /// The steps that write nothing but the cluster's status.
+  /// The steps that write at most the cluster's status.
   private static final Set<Class<?>> NO_WRITES =
       Set.of(Step.Wait.class, Step.Done.class, Step.SaveClusterRecord.class);
 
@@ -104,7 +104,7 @@ public final class OperatorMetrics implements Metrics {
     return registered != null && registered.getEventProcessor().isRunning();
   }
 
-  /// The text that `/metrics` answers with.
+  /// The response body of `/metrics`.
   public byte[] page() throws IOException {
     var page = new ByteArrayOutputStream();
     PrometheusTextFormatWriter.create()
@@ -125,7 +125,7 @@ public final class OperatorMetrics implements Metrics {
     if (ours == null || !ours.getConfiguration().getName().equals(execution.controllerName())) {
       return execution.execute();
     }
-    // Looked up first: a reconciliation that forgets the cluster must not bring its series back.
+    // Look these up first. If the reconciliation removes the series, they must not be recreated.
     ResourceID id = execution.resourceID();
     DistributionDataPoint success =
         reconciliations.labelValues(ClusterLabels.values(id, "success"));
@@ -140,7 +140,7 @@ public final class OperatorMetrics implements Metrics {
     }
   }
 
-  /// A reconciliation has looked at the cluster and taken a step.
+  /// Records the result of one reconciliation.
   public void reconciled(ResourceID id, ClusterFigures figures, Step step, StepOutcome outcome) {
     ClusterFigures before = clusters.put(id, figures);
     OperationStatus operation = figures.status().operation();
@@ -168,12 +168,12 @@ public final class OperatorMetrics implements Metrics {
         reason -> refusals.initLabelValues(ClusterLabels.values(id, reason.getSimpleName())));
   }
 
-  /// Reconciliations keep failing, and the cluster's status says so.
+  /// Records the status of a cluster whose reconciliation keeps failing.
   public void failed(ResourceID id, StoreClusterStatus status) {
     clusters.computeIfPresent(id, (_, figures) -> figures.with(status));
   }
 
-  /// The cluster is deleted: all its series end.
+  /// Removes all series of a deleted cluster.
   public void forget(ResourceID id) {
     clusters.remove(id);
     reconciliations.removeIf(labels -> ClusterLabels.areOf(id, labels));

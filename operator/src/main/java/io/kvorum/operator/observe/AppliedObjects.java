@@ -16,7 +16,7 @@ public final class AppliedObjects {
 
   private final Map<String, Version> versions = new ConcurrentHashMap<>();
 
-  /// Remembers what the API answered when the object was applied.
+  /// Records the version that the API server returned when the object was applied.
   public void remember(HasMetadata wanted, HasMetadata answer) {
     versions.put(key(wanted), version(wanted, answer));
   }
@@ -27,7 +27,7 @@ public final class AppliedObjects {
 
   private static Version version(HasMetadata wanted, HasMetadata there) {
     ObjectMeta metadata = there.getMetadata();
-    // A budget's status changes with every Pod. Its generation counts changes of the spec alone.
+    // A PodDisruptionBudget's status changes with every Pod, so use its generation instead.
     return new Version(
         wanted,
         metadata.getUid(),

@@ -17,8 +17,8 @@ public record ClusterView(
     Map<String, StoreMember> records,
     TlsState encryption) {
 
-  /// What the status shows of a member besides. `trouble` is why its Pod does not run, in
-  /// Kubernetes' words; `since` is when the Pod was made.
+  /// Details of a member that only the status needs. `trouble` is Kubernetes' message on why the
+  /// Pod is not running. `since` is the Pod's creation time.
   public record Details(
       String node,
       String version,

@@ -31,7 +31,7 @@ import java.util.TreeMap;
 /// Fetches each member's status and the member list over the etcd API.
 public final class MemberCalls implements MemberStatusSource {
 
-  /// Candidates for the member list that are asked before it counts as unknown.
+  /// The number of members to ask for the member list before it counts as unknown.
   private static final int LIST_ATTEMPTS = 2;
 
   private final KubernetesClient client;
@@ -61,8 +61,8 @@ public final class MemberCalls implements MemberStatusSource {
         listed(settings, clusterRecord, list(clusterRecord, statuses, endpoints), records));
   }
 
-  /// Each Pod is asked as it was made, whatever the spec says by now. One whose Secret Kubernetes
-  /// does not hand out is put among the `silent`.
+  /// Derives each endpoint from the Pod, because the spec may have changed since the Pod was
+  /// created. A member whose Secret cannot be read is added to `silent`.
   private Map<String, MemberEndpoint> endpoints(
       ClusterSettings settings, Map<String, Pod> pods, Map<String, StatusOutcome> silent) {
     var endpoints = new TreeMap<String, MemberEndpoint>();
@@ -86,7 +86,7 @@ public final class MemberCalls implements MemberStatusSource {
     return endpoints;
   }
 
-  /// The list from one member: the leader by its own word, or else a voter that sees one.
+  /// Gets the member list from the leader or, failing that, from a voter that has a leader.
   private ReadResult<List<MemberReply>> list(
       ClusterRecord clusterRecord,
       Map<String, StatusOutcome> statuses,
@@ -131,7 +131,7 @@ public final class MemberCalls implements MemberStatusSource {
     };
   }
 
-  /// Of a member somebody else added: asked where it says clients find it.
+  /// The health of a member that the operator did not add, checked at its advertised client URL.
   private MemberHealth healthOf(
       ClusterSettings settings,
       ClusterRecord clusterRecord,

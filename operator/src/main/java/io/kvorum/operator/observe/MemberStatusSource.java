@@ -16,7 +16,7 @@ import java.util.Map;
 /// them, so it reads the StoreCluster's status.
 public interface MemberStatusSource {
 
-  /// What each member says of itself and where it was asked, by name, and the store's member list.
+  /// The status and endpoint of each member, by name, and the store's member list.
   record Answers(
       Map<String, StatusOutcome> statuses,
       Map<String, MemberEndpoint> endpoints,

@@ -28,8 +28,8 @@ public interface ObjectCache {
 
   Optional<PodDisruptionBudget> disruptionBudget(String namespace, String name);
 
-  /// False without the right to read Nodes. One that `node` does not find is unknown then, not
-  /// gone.
+  /// False without permission to read Nodes. A Node that `node` does not find is then unknown, not
+  /// deleted.
   default boolean knowsNodes() {
     return true;
   }

@@ -71,7 +71,7 @@ public final class Observer {
     this.clock = clock;
   }
 
-  /// `refused` are the steps that Kubernetes refused lately.
+  /// `refused` holds the steps that Kubernetes recently rejected.
   public ClusterView observe(
       StoreCluster cluster,
       ClusterSettings settings,
@@ -197,8 +197,8 @@ public final class Observer {
     return PodMapper.state(settings, pod, found, caches.knowsNodes(), clock.instant());
   }
 
-  /// A volume that the cache does not show is asked for once more: a cache may be behind, and holds
-  /// only what is the operator's.
+  /// On a cache miss, reads the claim from the API server. The cache may be stale, and holds only
+  /// claims with the operator's labels.
   private ReadResult<VolumeState> volume(
       ClusterSettings settings, StoreMember record, @Nullable PersistentVolumeClaim cached) {
     if (cached != null) {
@@ -238,7 +238,7 @@ public final class Observer {
     return size == null ? 0 : ClusterSettings.bytes(size.toString());
   }
 
-  /// A claim that was never bound holds nothing, and no Pod can have one that is being deleted.
+  /// A claim that was never bound has no data, and no Pod can mount a claim that is being deleted.
   private static boolean mayHoldData(PersistentVolumeClaim claim) {
     return claim.getMetadata().getDeletionTimestamp() == null
         && (claim.getStatus() == null
@@ -272,7 +272,8 @@ public final class Observer {
         marked);
   }
 
-  /// Whether records and volumes have their labels. The cache lacks a member's volume that has not.
+  /// Whether all StoreMembers and volumes have their labels. A volume that lost its labels is
+  /// missing from the cache.
   private static boolean areMarked(
       ClusterSettings settings,
       Map<String, StoreMember> records,
@@ -392,8 +393,8 @@ public final class Observer {
     return own.isEmpty() ? PodMapper.otherContainer(pod, slow) : own;
   }
 
-  /// A kubelet tells only by an event that it can't mount a volume. Empty if something went well
-  /// since.
+  /// The message of the Pod's latest Event if that is a Warning, and otherwise empty. The kubelet
+  /// reports a failed mount only through an Event.
   private String latestWarning(Pod pod) {
     try {
       return client
@@ -407,7 +408,7 @@ public final class Observer {
           .filter(event -> event.getLastTimestamp() != null)
           .max(Comparator.comparing(Event::getLastTimestamp))
           .filter(event -> "Warning".equals(event.getType()))
-          // A volume that moves is attached to its old node for a while.
+          // This is normal while a volume is still attached to its previous node.
           .filter(event -> !"FailedAttachVolume".equals(event.getReason()))
           .map(Event::getMessage)
           .orElse("");

@@ -12,15 +12,15 @@ public final class OpenShift {
 
   private final KubernetesClient client;
 
-  /// Null until Kubernetes has answered.
+  /// Null until the API server has responded.
   private @Nullable Boolean here;
 
   public OpenShift(KubernetesClient client) {
     this.client = client;
   }
 
-  /// A question that fails is thrown, and asked again at the next call: a guess would give Pods
-  /// that are refused, or volumes that can't be written.
+  /// Throws if the lookup fails, and retries on the next call. A wrong guess would produce rejected
+  /// Pods or unwritable volumes.
   public synchronized boolean isHere() {
     if (here == null) {
       APIGroupList list = client.getApiGroups();

@@ -23,13 +23,12 @@ public final class OperationMapper {
 
   private OperationMapper() {}
 
-  /// The name of the cluster that an operation is about.
+  /// The name of the operation's target cluster.
   public static String cluster(StoreOperation operation) {
     return text(Objects.requireNonNull(operation.getSpec().clusterRef()).name());
   }
 
-  /// Those that are still to be carried out, the oldest first. A type that only a later operator
-  /// knows is left to that.
+  /// The unfinished operations, oldest first. Skips types that only a newer operator knows.
   public static List<OperationRequest> requests(Collection<StoreOperation> operations) {
     return operations.stream()
         .filter(each -> !each.isMarkedForDeletion() && !progress(each).phase().isFinal())
@@ -81,7 +80,7 @@ public final class OperationMapper {
         .orElse(status.startedAt() == null ? Phase.QUEUED : Phase.WAITING);
   }
 
-  /// The status of the operation once it has made this progress.
+  /// Builds the operation's status for the given progress.
   public static StoreOperationStatus status(StoreOperation operation, Progress next, Instant now) {
     String time = now.truncatedTo(ChronoUnit.SECONDS).toString();
     Optional<StoreOperationStatus> before = Optional.ofNullable(operation.getStatus());

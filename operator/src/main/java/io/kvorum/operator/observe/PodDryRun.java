@@ -34,10 +34,10 @@ final class PodDryRun {
 
   private static final Duration GOOD_FOR = Duration.ofSeconds(30);
 
-  /// Serials begin with 1, so no member ever has this name.
+  /// Serials start at 1, so this never collides with a member's name.
   private static final int PLACEHOLDER_SERIAL = 0;
 
-  /// What an admission webhook is said to do that cannot be asked without consequences.
+  /// The error text for an admission webhook that has side effects and so rejects dry runs.
   private static final String NO_DRY_RUN = "does not support dry run";
 
   private static final Pattern QUOTA =
@@ -53,7 +53,8 @@ final class PodDryRun {
     this.client = client;
   }
 
-  /// Why it is refused; empty when it is taken, or when every Pod is like it already.
+  /// The reason why the desired Pod is rejected. Empty if it is accepted, or if all Pods already
+  /// match it.
   String refusal(
       ClusterSettings settings, DesiredState desired, Collection<Pod> pods, Instant now) {
     String fault = PodTemplate.fault(settings);
@@ -100,15 +101,15 @@ final class PodDryRun {
       String words = ApiRejection.words(e).orElse("the dry run failed: " + e.getMessage());
       boolean roomComesBack =
           older != null && !asksForMore(older, wanted) && fitsInPlaceOf(older, words);
-      // The name is looked at last, when the Pod has passed everything else.
+      // The API server checks the name last, so a name conflict means that the Pod is valid.
       boolean nameIsTaken =
           e.getStatus() != null && "AlreadyExists".equals(e.getStatus().getReason());
       return roomComesBack || nameIsTaken || words.contains(NO_DRY_RUN) ? "" : words;
     }
   }
 
-  /// Whether the words are those of a quota that refuses one Pod more, and would take one that
-  /// replaces another. One that was lowered below what is used takes neither.
+  /// Whether `words` is a quota error for an additional Pod, although the Pod would fit as a
+  /// replacement for `older`. False if the quota was lowered below current usage.
   private static boolean fitsInPlaceOf(Pod older, String words) {
     Matcher quota = QUOTA.matcher(words);
     if (!quota.find()) {
@@ -122,7 +123,7 @@ final class PodDryRun {
     return !exceeds(needed, room);
   }
 
-  /// Reads `cpu=500m,pods=1`, with the names that `resources` gives.
+  /// Parses a list such as `cpu=500m,pods=1`, using the same keys as `resources`.
   private static Map<String, BigDecimal> amounts(String text) {
     var amounts = new HashMap<String, BigDecimal>();
     for (String each : text.split(",", -1)) {
@@ -133,7 +134,7 @@ final class PodDryRun {
     return amounts;
   }
 
-  /// Room for a larger one may be there for the first member and not for the last.
+  /// The quota may have room to enlarge the first member but not the last.
   private static boolean asksForMore(Pod older, Pod wanted) {
     return exceeds(resources(wanted), resources(older));
   }

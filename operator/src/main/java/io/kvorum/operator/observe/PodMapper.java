@@ -38,7 +38,7 @@ final class PodMapper {
   private static final Set<String> CONFIGURATION_TROUBLES =
       Set.of("CreateContainerConfigError", "CreateContainerError", "RunContainerError");
 
-  /// A Pod that is still being made by then may lack something.
+  /// A Pod that has not started after this time may have a problem.
   static final Duration SLOW_TO_START = Duration.ofSeconds(45);
 
   /// Long enough for an image to be pulled, or a volume to be attached or detached.
@@ -155,25 +155,26 @@ final class PodMapper {
         : Trouble.NONE;
   }
 
-  /// The scheduler refuses every new Pod until its volume is provisioned.
+  /// The scheduler reports every new Pod as unschedulable until its volume is provisioned.
   static boolean awaitsVolume(Pod pod, Instant now) {
     return words(pod).contains("unbound immediate PersistentVolumeClaims")
         && now.isBefore(created(pod).plus(SLOW_TO_START));
   }
 
-  /// The end of its grace period, or since when it could have started; empty if it runs.
+  /// For a terminating Pod, the end of its grace period. For a Pod that is being created, the time
+  /// since which it has been unready. Otherwise empty.
   private static Optional<Instant> dueAt(Pod pod) {
     return Optional.ofNullable(pod.getMetadata().getDeletionTimestamp())
         .map(Instant::parse)
         .or(() -> Optional.of(readinessSince(pod)).filter(_ -> isBeingCreated(pod)));
   }
 
-  /// Whether a node has taken it and has not started its containers yet.
+  /// Whether the Pod is scheduled but its containers have not started yet.
   static boolean isBeingCreated(Pod pod) {
     return phase(pod) == Phase.PENDING && hasCondition(pod, "PodScheduled", "True", null);
   }
 
-  /// Since when it is ready, or not.
+  /// The time when the Pod's readiness last changed.
   static Instant readinessSince(Pod pod) {
     return Stream.ofNullable(pod.getStatus())
         .flatMap(status -> status.getConditions().stream())
@@ -189,7 +190,7 @@ final class PodMapper {
     return created == null ? Instant.EPOCH : Instant.parse(created);
   }
 
-  /// Why it does not run, in Kubernetes' words; empty when it says nothing.
+  /// Kubernetes' message on why the Pod is not running, or empty if there is none.
   static String words(Pod pod) {
     if (pod.getStatus() == null) {
       return "";
@@ -214,7 +215,7 @@ final class PodMapper {
         .orElse(OptionalInt.empty());
   }
 
-  /// The latest end of the container: the one it is in, or the one before the current run.
+  /// The container's latest termination, from its current state or else its previous state.
   private static Optional<ContainerStateTerminated> end(Optional<ContainerStatus> container) {
     return container
         .map(ContainerStatus::getState)
@@ -234,7 +235,7 @@ final class PodMapper {
 
   /// The sidecar or init container that keeps the Pod from being ready; empty if none does.
   ///
-  /// @param late whether one counts that Kubernetes has no complaint about
+  /// @param late whether to include a container for which Kubernetes reports no error
   static String otherContainer(Pod pod, boolean late) {
     if (pod.getStatus() == null
         || isReady(pod)

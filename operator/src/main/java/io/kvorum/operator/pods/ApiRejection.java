@@ -11,7 +11,8 @@ public final class ApiRejection {
 
   private static final int TOO_MANY_REQUESTS = 429;
 
-  /// What says nothing of the object: it cannot answer now, or the object is not what it was.
+  /// Status codes that do not mean the object is invalid: the error is transient, or the object has
+  /// changed.
   private static final Set<Integer> NO_JUDGEMENT =
       Set.of(
           HttpURLConnection.HTTP_UNAUTHORIZED,
@@ -31,7 +32,7 @@ public final class ApiRejection {
         : Optional.of(message(e));
   }
 
-  /// What the answer says, without the address that was asked.
+  /// The API server's error message, without the request URL.
   public static String message(KubernetesClientException e) {
     String message = e.getStatus() == null ? null : e.getStatus().getMessage();
     return message == null ? "HTTP " + e.getCode() : message;

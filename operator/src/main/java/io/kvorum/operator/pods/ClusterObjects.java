@@ -33,7 +33,7 @@ public final class ClusterObjects {
 
   private ClusterObjects() {}
 
-  /// Everything but the volumes belongs to the StoreCluster and goes with it.
+  /// The owner reference for all objects except volumes, so that they are deleted with the cluster.
   public static OwnerReference owner(ClusterSettings settings) {
     return new OwnerReferenceBuilder()
         .withApiVersion(Api.GROUP + "/" + Api.VERSION)
@@ -45,7 +45,7 @@ public final class ClusterObjects {
         .build();
   }
 
-  /// Of an object that belongs to the cluster.
+  /// The metadata for an object that the cluster owns.
   public static ObjectMetaBuilder metadata(ClusterSettings settings, String name) {
     return new ObjectMetaBuilder()
         .withName(name)
@@ -54,7 +54,8 @@ public final class ClusterObjects {
         .withOwnerReferences(owner(settings));
   }
 
-  /// Members find each other by it before they are ready: else none would ever become ready.
+  /// The headless Service for peer traffic. It publishes unready addresses, because members must
+  /// reach each other to become ready.
   public static Service peerService(ClusterSettings settings) {
     return new ServiceBuilder()
         .withMetadata(metadata(settings, settings.naming().peerService()).build())
@@ -67,11 +68,11 @@ public final class ClusterObjects {
         .build();
   }
 
-  /// Clients reach the voters that are ready by it.
+  /// The Service through which clients reach the ready voters.
   public static Service clientService(ClusterSettings settings) {
     ServiceSpec asked = settings.service();
     String type = Objects.requireNonNullElse(asked.type(), "ClusterIP");
-    // The peer port never leaves the Kubernetes.
+    // Never expose the peer port outside the Kubernetes cluster.
     List<ServicePort> ports =
         type.equals("ClusterIP") ? ports(settings) : List.of(ports(settings).getFirst());
     return new ServiceBuilder()
@@ -91,7 +92,7 @@ public final class ClusterObjects {
         .build();
   }
 
-  /// Named as etcd's DNS discovery wants them: SRV records derive from these names.
+  /// The port names determine the SRV records, so they follow etcd's DNS discovery convention.
   private static List<ServicePort> ports(ClusterSettings settings) {
     return List.of(
         port(
@@ -134,7 +135,7 @@ public final class ClusterObjects {
         .build();
   }
 
-  /// The Pod a step asks for.
+  /// Builds the Pod for a step, with the cluster as its owner.
   public static Pod pod(ClusterSettings settings, Step.CreatePod step) {
     Pod pod = PodTemplate.pod(settings, step);
     pod.getMetadata().setOwnerReferences(List.of(owner(settings)));
@@ -170,12 +171,12 @@ public final class ClusterObjects {
         .anyMatch(owner -> settings.uid().equals(owner.getUid()));
   }
 
-  /// Whether the object is this cluster's, though somebody may have taken its labels off.
+  /// Whether the object belongs to this cluster, by its labels or by its owner reference.
   public static boolean isOwn(ClusterSettings settings, HasMetadata object) {
     return Labels.areOf(settings, object.getMetadata().getLabels()) || isOwned(settings, object);
   }
 
-  /// Whether a volume is as it would be written now: with its labels, and not owned.
+  /// Whether a volume has the expected labels and is not owned by the cluster.
   public static boolean isMarked(ClusterSettings settings, PersistentVolumeClaim volume) {
     return !isOwned(settings, volume)
         && Labels.areWhole(settings, volume)
@@ -183,7 +184,7 @@ public final class ClusterObjects {
         && !volume.getMetadata().getLabels().containsKey(Labels.INSTANCE);
   }
 
-  /// Whether an object with this cluster's name on it is an earlier cluster's, and outlived it.
+  /// Whether an object with this cluster's name label was left behind by a previous cluster.
   public static boolean isOrphan(ClusterSettings settings, HasMetadata object) {
     return !Labels.areOf(settings, object.getMetadata().getLabels())
         && object.getMetadata().getOwnerReferences().isEmpty()

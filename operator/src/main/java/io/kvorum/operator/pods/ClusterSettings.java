@@ -54,7 +54,7 @@ public final class ClusterSettings {
   private final boolean openShift;
   private final PodPolicy policy;
 
-  /// Made once, when first asked for: it takes two Pods to build and hash.
+  /// Computed on first use, because it requires building and hashing two Pods.
   private @Nullable DesiredState desired;
 
   public ClusterSettings(Naming naming, String uid, StoreClusterSpec spec) {
@@ -82,7 +82,7 @@ public final class ClusterSettings {
     return of(cluster, List.of());
   }
 
-  /// The settings of a cluster whose name stands on these volumes.
+  /// Creates the settings. `volumes` are the claims that are labelled with the cluster's name.
   public static ClusterSettings of(StoreCluster cluster, List<PersistentVolumeClaim> volumes) {
     var metadata = cluster.getMetadata();
     return new ClusterSettings(
@@ -95,8 +95,8 @@ public final class ClusterSettings {
         PodPolicy.DEFAULT);
   }
 
-  /// A cluster that has not answered yet may be taking over the data of an earlier one, whose
-  /// members dial each other as they did. The volumes know how.
+  /// A cluster that has not responded yet may be adopting a previous cluster's data, and must then
+  /// keep that cluster's peer scheme. The volumes record whether the TLS defaults applied.
   private static boolean hasTlsDefaults(StoreCluster cluster, List<PersistentVolumeClaim> volumes) {
     StoreClusterStatus status = cluster.getStatus();
     StorageSpec storage = cluster.getSpec().storage();
@@ -115,13 +115,13 @@ public final class ClusterSettings {
         : Boolean.TRUE.equals(status.tlsDefaults()) || isEdited(cluster, status);
   }
 
-  /// A deletion raises the generation, too.
+  /// A deletion also increments the generation, but is not an edit.
   private static boolean isEdited(StoreCluster cluster, StoreClusterStatus status) {
     return !cluster.isMarkedForDeletion()
         && !Objects.equals(status.observedGeneration(), cluster.getMetadata().getGeneration());
   }
 
-  /// These while the next ones say the same: what was derived from them is kept.
+  /// Returns `this` if `next` is equal, to keep the cached desired state. Otherwise returns `next`.
   public ClusterSettings orIfChanged(ClusterSettings next) {
     return naming.equals(next.naming)
             && uid.equals(next.uid)
@@ -134,7 +134,7 @@ public final class ClusterSettings {
         : next;
   }
 
-  /// The same, with what identifies the authorities that members are given now.
+  /// A copy with the hash of the CA certificates that members currently receive.
   public ClusterSettings trusting(String authorities) {
     return new ClusterSettings(
         naming,
@@ -146,17 +146,17 @@ public final class ClusterSettings {
         policy);
   }
 
-  /// The same on OpenShift, or on another Kubernetes.
+  /// A copy with the given OpenShift setting.
   public ClusterSettings onOpenShift(boolean openShift) {
     return new ClusterSettings(naming, uid, spec, tlsDefaults, trust, openShift, policy);
   }
 
-  /// Whether Kubernetes itself gives each Pod a user and a group for its volumes.
+  /// Whether the platform is OpenShift, which assigns each Pod's user and volume group itself.
   boolean openShift() {
     return openShift;
   }
 
-  /// The same, with what the operator's administrator has decided for all clusters.
+  /// A copy with the given operator-wide policy.
   public ClusterSettings under(PodPolicy decided) {
     return new ClusterSettings(naming, uid, spec, tlsDefaults, trust, openShift, decided);
   }
@@ -165,7 +165,7 @@ public final class ClusterSettings {
     return policy;
   }
 
-  /// What of these settings shapes a Pod, as a text for the status.
+  /// The settings that affect Pods, as JSON for `status.acceptedPod`.
   public String podText() {
     var tls =
         new TlsSpec(
@@ -174,8 +174,8 @@ public final class ClusterSettings {
     return Serialization.asJson(new OfPod(specOfPods(tls), trustAtStart()));
   }
 
-  /// The settings that Pods were made with when `podText` said this. A limit that came later does
-  /// not hold for them: a running cluster would lose a member with each Pod that is lost.
+  /// Restores the settings from the output of `podText`. The policy's limits do not apply to them.
+  /// Otherwise a newly added limit would prevent a running cluster from recreating lost Pods.
   public ClusterSettings ofPodText(String text) {
     OfPod pod = Serialization.unmarshal(text, OfPod.class);
     return new ClusterSettings(
@@ -200,13 +200,13 @@ public final class ClusterSettings {
         null);
   }
 
-  /// Upstream etcd reads its authorities at its start only, so they are a part of its Pod. Empty
-  /// for other images, and while they are unknown.
+  /// The hash of the CA certificates for upstream etcd, which loads them only at startup and so
+  /// needs a new Pod when they change. Empty for other images, and while the CAs are unknown.
   String trustAtStart() {
     return upstreamEtcd() ? trust : "";
   }
 
-  /// False for a cluster from before encryption was the default, until its spec is edited.
+  /// False for a cluster that was created before TLS became the default, until its spec is edited.
   public boolean tlsDefaults() {
     return tlsDefaults;
   }
@@ -223,7 +223,7 @@ public final class ClusterSettings {
     return spec;
   }
 
-  /// What the planner works towards.
+  /// The desired state for the planner.
   public DesiredState desired() {
     if (desired == null) {
       desired = derive();
@@ -254,7 +254,8 @@ public final class ClusterSettings {
     return Objects.requireNonNullElse(spec.replicas(), DEFAULT_REPLICAS);
   }
 
-  /// Upstream etcd takes one, and early versions of it have no flag for more.
+  /// Upstream etcd allows one learner by default, and its early versions have no flag to allow
+  /// more.
   int maxLearners() {
     return upstreamEtcd() ? 1 : 2;
   }
@@ -271,8 +272,8 @@ public final class ClusterSettings {
         : repository + "@" + image.digest();
   }
 
-  /// Whether the image is upstream etcd's, by the last part of its name: early versions of it have
-  /// no `/livez` and `/readyz`.
+  /// Whether the image is upstream etcd, judged by the last segment of its repository. Early
+  /// versions of etcd have no `/livez` and `/readyz`.
   public boolean upstreamEtcd() {
     String repository =
         Objects.requireNonNullElse(imageSpec().repository(), policy.storeRepository());
@@ -290,7 +291,7 @@ public final class ClusterSettings {
         new PodTemplateSpec(null, null, null, null, null, null, null, null, null));
   }
 
-  /// The keys of `spec.podTemplate.metadata` that are the operator's own; they are left out.
+  /// The keys in `spec.podTemplate.metadata` that are reserved for the operator and so are ignored.
   public String reservedKeys() {
     PodTemplateSpec.Metadata extra = podTemplate().metadata();
     if (extra == null) {
@@ -354,7 +355,7 @@ public final class ClusterSettings {
     return ZoneId.getAvailableZoneIds().contains(name) ? ZoneId.of(name) : ZoneOffset.UTC;
   }
 
-  /// The time zones of maintenance windows that nobody knows; UTC is taken for them.
+  /// The unknown time zones in the maintenance windows. UTC is used instead of them.
   public String unknownZones() {
     return Objects.requireNonNullElse(spec.maintenanceWindows(), List.<MaintenanceWindowSpec>of())
         .stream()
@@ -378,7 +379,7 @@ public final class ClusterSettings {
     return tlsDefaults && byDefault ? BY_OPERATOR : null;
   }
 
-  /// Whether who connects on the plane must show a certificate.
+  /// Whether connections on the plane must present a client certificate.
   public boolean asksForCertificates(Plane plane) {
     TlsPlaneSpec tls = tls(plane);
     return tls != null && (plane == Plane.PEER || !"None".equals(tls.clientAuth()));

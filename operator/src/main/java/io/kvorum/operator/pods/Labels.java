@@ -20,22 +20,24 @@ public final class Labels {
   static final String TRUST = "kvorum.io/trust-hash";
   public static final String CLIENT_SCHEME = "kvorum.io/client-scheme";
 
-  /// On a Pod, followed by a plane: the version of the bundle that the operator waits for.
+  /// The prefix of a Pod annotation, followed by the plane. Its value is the version of the bundle
+  /// that the operator is waiting for.
   public static final String AWAITED_BUNDLE = "kvorum.io/awaited-bundle-";
 
-  /// On a volume claim: how the member on it is dialled. It may still say http when the member has
-  /// changed to https, never the other way round.
+  /// On a volume claim: the scheme of the member's peer URL. It may still be http after the member
+  /// has switched to https, but never the reverse.
   public static final String PEER_SCHEME = "kvorum.io/peer-scheme";
 
   public static final String RESERVED_PREFIX = "kvorum.io/";
 
-  /// Keeps a StoreCluster until the operator has seen to its volumes.
+  /// Delays the deletion of a StoreCluster until the operator has applied the retention policy.
   public static final String FINALIZER = "kvorum.io/volumes";
 
-  /// Deployment tools delete what bears their own value of it and stands in no manifest of theirs.
+  /// Deployment tools prune objects that have their value of this label but are not in their
+  /// manifests.
   public static final String INSTANCE = "app.kubernetes.io/instance";
 
-  /// On the volumes of a cluster for which the defaults of `spec.tls` hold.
+  /// Marks the volumes of a cluster that uses the defaults of `spec.tls`.
   public static final String TLS_DEFAULTS = "kvorum.io/tls-defaults";
 
   private Labels() {}
@@ -44,31 +46,31 @@ public final class Labels {
     return volume.getMetadata().getLabels().containsKey(TLS_DEFAULTS);
   }
 
-  /// Whether an object with these labels belongs to the cluster, and not to an earlier one of its
-  /// name.
+  /// Whether these labels identify this cluster, and not a previous cluster with the same name.
   public static boolean areOf(ClusterSettings settings, @Nullable Map<String, String> labels) {
     return labels != null && settings.uid().equals(labels.get(CLUSTER_UID));
   }
 
-  /// Whether it has both labels by which the cluster finds it.
+  /// Whether the object has both the cluster's name label and its UID label.
   public static boolean areWhole(ClusterSettings settings, HasMetadata object) {
     return areOf(settings, object.getMetadata().getLabels()) && isFor(settings.naming(), object);
   }
 
-  /// Whether an object is there for a cluster of this name. A claim is only under a member's name:
-  /// somebody's clone of it has the same labels.
+  /// Whether the object is labelled with this cluster's name. A claim must also have a member's
+  /// name, because a user's clone of a claim has the same labels.
   public static boolean isFor(Naming naming, HasMetadata object) {
     return naming.cluster().equals(object.getMetadata().getLabels().get(CLUSTER))
         && (!(object instanceof PersistentVolumeClaim)
             || naming.serial(object.getMetadata().getName()).isPresent());
   }
 
-  /// The UID of the cluster that an object belongs to, or belonged to; empty if it says none.
+  /// The UID of the object's current or former cluster, or empty if the label is missing.
   public static String clusterOf(HasMetadata object) {
     return object.getMetadata().getLabels().getOrDefault(CLUSTER_UID, "");
   }
 
-  /// Of everything that belongs to a cluster, in order: what is written never differs by chance.
+  /// The labels of all of a cluster's objects. They are sorted, so that the output is
+  /// deterministic.
   static SortedMap<String, String> ofCluster(ClusterSettings settings) {
     var labels = new TreeMap<String, String>();
     labels.put("app.kubernetes.io/name", "kvorum");

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// The etcd flags and environment variables that a member is started with.
 public final class MemberArguments {
 
-  /// Begins the flag that names the members a Pod is told of: `name=peerURL,...`.
+  /// The prefix of the flag that lists the initial members: `name=peerURL,...`.
   public static final String INITIAL_CLUSTER = "--initial-cluster=";
 
   private static final String LISTEN_TO_PEERS = "--listen-peer-urls=";
@@ -99,8 +99,9 @@ public final class MemberArguments {
         : Long.toString(ClusterSettings.duration(duration, Duration.ZERO).toMillis());
   }
 
-  /// A member whose peer URL is about to say https listens for that already. Upstream etcd can't do
-  /// so on one port, and needs not: its members talk as long as one of two reaches the other.
+  /// A member listens for https before its peer URL switches to https. Upstream etcd cannot serve
+  /// both schemes on one port. It does not need to, because two of its members can communicate if
+  /// either one reaches the other.
   private String peerListeners() {
     boolean both = hasFiles(Plane.PEER) && !settings.upstreamEtcd();
     return Stream.of(peerScheme, both ? Scheme.HTTPS : peerScheme)
@@ -109,7 +110,7 @@ public final class MemberArguments {
         .collect(Collectors.joining(","));
   }
 
-  /// Two clusters of one name, one after the other, must not take each other's messages.
+  /// Includes the UID, so that a recreated cluster rejects messages from its predecessor.
   public static String token(ClusterSettings settings) {
     String uid = settings.uid();
     return settings.naming().cluster() + "-" + uid.substring(0, Math.min(8, uid.length()));
@@ -119,7 +120,8 @@ public final class MemberArguments {
     return ClusterSettings.scheme(settings.tls(Plane.CLIENT));
   }
 
-  /// A member that is dialled by TLS needs them, whatever the spec says by now.
+  /// Whether the Pod needs certificate files. A member with an https peer URL always needs them,
+  /// even if the spec has changed.
   boolean hasFiles(Plane plane) {
     return settings.tls(plane) != null || (plane == Plane.PEER && peerScheme == Scheme.HTTPS);
   }
@@ -145,8 +147,8 @@ public final class MemberArguments {
     return flags;
   }
 
-  /// The seed is told by a ConfigMap, which is read at each start of the container: once the
-  /// cluster is formed, an emptied volume cannot make it form another.
+  /// The seed reads its initial cluster state from a ConfigMap at each container start. So after
+  /// bootstrap, a seed that has lost its data cannot bootstrap a second cluster.
   List<EnvVar> env(Step.CreatePod step) {
     if (step.startsAs() == Step.StartsAs.EXISTING) {
       return List.of();
@@ -163,9 +165,9 @@ public final class MemberArguments {
             .build());
   }
 
-  /// Upstream etcd looks a peer's address up in DNS, which knows a new Pod only after a while. The
-  /// operator's authority signs for members alone, so that proves nothing more. A version ignores a
-  /// variable that it lacks.
+  /// Turns off upstream etcd's DNS check of peer addresses, because a new Pod takes a while to
+  /// appear in DNS. The check adds no security, since the operator's CA signs only member
+  /// certificates. etcd ignores variables that it does not know.
   List<EnvVar> peerCheck() {
     TlsPlaneSpec peer = settings.tls(Plane.PEER);
     if (!settings.upstreamEtcd() || peer == null || !"Operator".equals(peer.source())) {
@@ -176,7 +178,7 @@ public final class MemberArguments {
     return List.of(new EnvVar(prefix + "PEER_SKIP_CLIENT_SAN_VERIFICATION", "true", null));
   }
 
-  /// Whether other members have to dial it by TLS.
+  /// Whether the Pod accepts only TLS connections from peers.
   public static boolean encryptsToPeers(Pod pod) {
     return pod.getSpec().getContainers().stream()
         .flatMap(container -> container.getArgs().stream())

@@ -24,23 +24,23 @@ public enum Plane {
     return naming.cluster() + "-" + text() + "-" + what;
   }
 
-  /// The Secret that members mount. The operator alone writes it, whatever the source is.
+  /// The Secret that members mount. Only the operator writes it, whatever the certificate source.
   public String bundle(Naming naming) {
     return secret(naming, "bundle");
   }
 
-  /// The subject of the members' certificate. The operator shows that of the client plane, and only
-  /// root may change members once users are enabled.
+  /// The CN of the members' certificate. The operator presents the client plane's certificate, and
+  /// only root may change membership when authentication is enabled.
   public String commonName() {
     return this == CLIENT ? "root" : "member";
   }
 
-  /// The names that the members' certificate must bear.
+  /// The DNS names that the members' certificate must include.
   public List<String> hosts(Naming naming) {
     var hosts = new ArrayList<>(List.of(naming.host("*"), naming.host("*") + ".cluster.local"));
     if (this == CLIENT) {
       String service = naming.clientService() + "." + naming.namespace();
-      // The last is for kubectl port-forward.
+      // localhost is for kubectl port-forward.
       hosts.addAll(
           List.of(
               naming.clientService(),

@@ -28,7 +28,7 @@ record PodPatch(@Nullable PodSpec spec, String fault) {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final String DIRECTIVE = "$patch";
 
-  /// The lists of the operator's Pod whose items are merged one by one, and by which field.
+  /// The merge key of each list whose items are merged individually.
   private static final Map<String, String> MERGE_KEYS =
       Map.of(
           "containers",
@@ -46,8 +46,8 @@ record PodPatch(@Nullable PodSpec spec, String fault) {
           "topologySpreadConstraints",
           "topologyKey");
 
-  /// Variables that decide who a member is, where its data lies, which cluster it belongs to, or
-  /// whether the operator can check its certificates.
+  /// Variables that set a member's identity, data location or cluster, or that could stop the
+  /// operator from checking its certificates.
   private static final Pattern RESERVED_VARIABLES =
       Pattern.compile(
           "ETCD_(TLS_MIN_VERSION|WAL_DIR|CONFIG_FILE|FORCE_NEW_CLUSTER|(INITIAL|LISTEN|ADVERTISE|DISCOVERY).*)");
@@ -119,7 +119,7 @@ record PodPatch(@Nullable PodSpec spec, String fault) {
       if (says(item, "delete")) {
         items.remove(item.path(key));
       } else if (ours != null) {
-        // A volume has one source.
+        // Replace a volume instead of merging it, because it may have only one source.
         items.put(item.path(key), field.equals("volumes") ? item : merged("", ours, item));
       } else if (!item.isNull()) {
         added.add(item);
@@ -132,7 +132,7 @@ record PodPatch(@Nullable PodSpec spec, String fault) {
     return patch.path(DIRECTIVE).asText().equals(directive);
   }
 
-  /// What no patch may change, by the words that name it. The member's container is the first.
+  /// The fields that a patch must not change, by display name. The member's container is the first.
   private static Map<String, JsonNode> reserved(JsonNode spec) {
     var reserved = new TreeMap<String, JsonNode>();
     for (String field :
@@ -168,7 +168,7 @@ record PodPatch(@Nullable PodSpec spec, String fault) {
     return reserved;
   }
 
-  /// A member does not start when it is told something both ways.
+  /// A member fails to start if an option is set by both a flag and an environment variable.
   private static boolean isSetByFlag(JsonNode store, String variable) {
     String flag =
         variable.replaceFirst("^ETCD_", "--").replace('_', '-').toLowerCase(Locale.ROOT) + "=";

@@ -11,9 +11,10 @@ import java.util.stream.Stream;
 
 /// The defaults and limits that the operator's flags set for the Pods of all clusters.
 ///
-/// @param storeRepository the image of members whose spec names none
+/// @param storeRepository the default image repository for members
 /// @param allowedImages images, repositories, or prefixes that end in `/*`; empty allows any
-/// @param allowsOverrides whether a spec may choose command, user, variables, volumes and sidecars
+/// @param allowsOverrides whether a spec may set the command, user, environment, volumes and
+///     sidecars
 public record PodPolicy(
     String storeRepository, List<String> allowedImages, boolean allowsOverrides) {
 
@@ -25,7 +26,8 @@ public record PodPolicy(
     return new PodPolicy(storeRepository, List.of(), true);
   }
 
-  /// Why the spec may not have its overrides; empty if it may, or has none.
+  /// The reason why the spec's overrides are forbidden; empty if they are allowed or there are
+  /// none.
   String refusalOfOverrides(ClusterSettings settings) {
     var fields = new ArrayList<String>();
     if (settings.imageSpec().command() != null) {
@@ -42,7 +44,7 @@ public record PodPolicy(
         : "the operator runs with --allow-pod-overrides=false; remove " + String.join(", ", fields);
   }
 
-  /// Why the Pod may not have one of its images; empty if it may have all.
+  /// The reason why one of the Pod's images is forbidden; empty if all are allowed.
   String refusalOfImages(PodSpec pod) {
     Stream<String> ofContainers =
         Stream.of(pod.getContainers(), pod.getInitContainers())
@@ -63,7 +65,7 @@ public record PodPolicy(
         .orElse("");
   }
 
-  /// An image without its tag and digest. A colon before a slash begins a registry's port.
+  /// Strips the tag and digest from an image. A colon before a slash marks a registry port.
   public static String repository(String image) {
     return image.replaceFirst("@.*", "").replaceFirst(":[^/]*$", "");
   }

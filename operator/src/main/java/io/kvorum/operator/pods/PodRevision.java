@@ -14,8 +14,8 @@ public final class PodRevision {
 
   private PodRevision() {}
 
-  /// The template hash that a Pod counts as having. It is the current one while the Pod's part of
-  /// the spec is unchanged, even if this operator version would build the Pod differently. So a
+  /// The Pod's effective template hash. It equals the current hash as long as the spec fields that
+  /// affect Pods are unchanged, even if this operator version would build the Pod differently. So a
   /// changed default restarts no member.
   public static String identity(ClusterSettings settings, Pod pod) {
     Map<String, String> annotations =
@@ -26,7 +26,7 @@ public final class PodRevision {
     }
     String written = annotations.get(Labels.SPEC);
     for (Scheme scheme : Scheme.values()) {
-      // Operators from before the bundles took spec.tls as it is written.
+      // Operator versions without certificate bundles hashed spec.tls as written.
       if (specHash(settings, scheme, tlsOfPods(settings)).equals(written)
           || (!settings.tlsDefaults()
               && specHash(settings, scheme, settings.spec().tls()).equals(written))) {
@@ -36,7 +36,7 @@ public final class PodRevision {
     return annotations.getOrDefault(Labels.TEMPLATE, "");
   }
 
-  /// What a Pod has of `spec.tls`: its bundles hide where certificates come from.
+  /// The part of `spec.tls` that affects Pods. Pods mount bundles, so the source is irrelevant.
   private static TlsSpec tlsOfPods(ClusterSettings settings) {
     return new TlsSpec(tlsOfPods(settings, Plane.PEER), tlsOfPods(settings, Plane.CLIENT));
   }
@@ -48,13 +48,13 @@ public final class PodRevision {
             null, null, settings.asksForCertificates(plane) ? "Required" : "None", null);
   }
 
-  /// What identifies the part of the spec that shapes Pods.
+  /// The hash of the spec fields that affect Pods.
   private static String specHash(
       ClusterSettings settings, Scheme peerScheme, @Nullable TlsSpec tls) {
     return ContentHash.hash(List.of(peerScheme, settings.specOfPods(tls)));
   }
 
-  /// What identifies the Pod of any member of the cluster, apart from who it is and whom it knows.
+  /// The hash of the Pod template, without a member's identity and initial cluster.
   static String hash(ClusterSettings settings, Scheme peerScheme) {
     return ContentHash.hash(
         new PodTemplate(settings, peerScheme).build(PodTemplate.placeholderPod(peerScheme), ""));

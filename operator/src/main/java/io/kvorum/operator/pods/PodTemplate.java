@@ -46,13 +46,13 @@ public final class PodTemplate {
   private static final String CLIENT_TLS = "client-tls";
   private static final String PEER_TLS = "peer-tls";
 
-  /// What a Pod gets of a bundle, whatever else somebody has put there.
+  /// The keys of a bundle that a Pod mounts. Any other keys in the Secret are ignored.
   private static final List<String> TLS_KEYS = List.of("ca.crt", "tls.crt", "tls.key");
 
-  /// The volumes that are the operator's.
+  /// The names of the volumes that the operator manages.
   static final Set<String> VOLUMES = Set.of("data", PEER_TLS, CLIENT_TLS);
 
-  /// The label of a node that names its zone.
+  /// The Node label that holds the zone.
   public static final String ZONE = "topology.kubernetes.io/zone";
 
   /// User and group of Kvorum's images.
@@ -68,7 +68,7 @@ public final class PodTemplate {
     this.flags = new MemberArguments(settings, peerScheme);
   }
 
-  /// The Pod a step asks for.
+  /// Builds the Pod for a step.
   public static Pod pod(ClusterSettings settings, Step.CreatePod step) {
     var template = new PodTemplate(settings, step.peerScheme());
     Pod pod = template.build(step, PodRevision.hash(settings, step.peerScheme()));
@@ -81,8 +81,8 @@ public final class PodTemplate {
     return pod;
   }
 
-  /// Why `spec.podTemplate.spec` can't be used, or the operator's administrator does not allow the
-  /// Pod; empty if all is healthy. No Pod is made of such settings.
+  /// The reason why `spec.podTemplate.spec` is invalid or the operator's policy forbids the Pod;
+  /// empty if there is none. No Pod is created from settings with a fault.
   public static String fault(ClusterSettings settings) {
     PodPolicy policy = settings.policy();
     JsonNode patch = settings.podTemplate().spec();
@@ -113,7 +113,8 @@ public final class PodTemplate {
     return pod;
   }
 
-  /// A member that is about to leave does not count, so that its successor fills its zone.
+  /// Excludes a departing member from the spread constraint, so that its replacement can use its
+  /// zone.
   private static TopologySpreadConstraint without(String member, TopologySpreadConstraint spread) {
     return spread.getLabelSelector() == null
         ? spread
@@ -278,8 +279,8 @@ public final class PodTemplate {
         .build();
   }
 
-  /// OpenShift gives each namespace IDs of its own, and refuses a Pod that names others. Elsewhere
-  /// the Pod names them: an image may say root, and the next image must read what this one wrote.
+  /// OpenShift assigns user IDs per namespace and rejects a Pod that sets others. Elsewhere the Pod
+  /// sets fixed IDs: an image may default to root, and a later image must be able to read the data.
   private PodSecurityContext securityContext() {
     Long user = settings.openShift() ? null : NOT_ROOT;
     return new PodSecurityContextBuilder()
@@ -301,7 +302,8 @@ public final class PodTemplate {
         .toList();
   }
 
-  /// Where possible: a member in a crowded zone is better than none.
+  /// Spreads members over zones as a soft constraint: a member in a crowded zone is better than
+  /// none.
   private List<TopologySpreadConstraint> overZones() {
     return List.of(
         new TopologySpreadConstraintBuilder()
@@ -314,7 +316,7 @@ public final class PodTemplate {
             .build());
   }
 
-  /// Apart by node where possible: two members on one node fail as one.
+  /// Prefers a separate node for each member, because members on one node fail together.
   private Affinity apart() {
     return new AffinityBuilder()
         .withNewPodAntiAffinity()

@@ -46,7 +46,7 @@ public final class LeaderElection {
               .withRenewDeadline(RENEW_DEADLINE)
               .withRetryPeriod(RETRY_PERIOD)
               .withLeaderCallbacks(new LeaderCallbacks(this::won, this::lost, _ -> {}))
-              // The library's own exit would hang in a shutdown hook.
+              // The library's own exit call would hang in a shutdown hook.
               .withExitOnStopLeading(false)
               .build());
     }
@@ -63,7 +63,7 @@ public final class LeaderElection {
     }
   }
 
-  /// Stops the operator, and then gives up the Lease if it has it.
+  /// Stops the operator, and then releases the Lease if this replica holds it.
   public void stop(Operator operator) {
     stopping = true;
     ExecutorService passes =
@@ -74,7 +74,7 @@ public final class LeaderElection {
     }
   }
 
-  /// Over the version that was read: the Lease may be another operator's by now.
+  /// Uses optimistic locking, because another replica may have acquired the Lease.
   private void release() {
     try {
       Lease lease = client.leases().inNamespace(options.leaseNamespace()).withName(LEASE).get();

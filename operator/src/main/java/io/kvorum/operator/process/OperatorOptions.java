@@ -123,7 +123,7 @@ public final class OperatorOptions {
     return name == null ? null : environment.get(name);
   }
 
-  /// @throws ParameterException with the flag, its value and what would be right
+  /// @throws ParameterException naming the flag, its value and the expected format
   public static OperatorOptions parse(List<String> arguments, Map<String, String> environment) {
     var options = new OperatorOptions(environment);
     options.command.parseArgs(arguments.toArray(String[]::new));
@@ -168,12 +168,12 @@ public final class OperatorOptions {
     }
   }
 
-  /// Prints the help or the version if one was asked for, and tells whether it was.
+  /// Prints the help or the version if requested, and returns whether it did.
   public boolean printHelpIfAsked() {
     return CommandLine.printHelpIfRequested(command.getParseResult());
   }
 
-  /// The namespaces it looks after; empty for all.
+  /// The namespaces to watch; empty means all.
   public Set<String> namespaces() {
     var names = new TreeSet<>(namespaces.stream().map(String::strip).toList());
     names.remove("");
@@ -188,13 +188,13 @@ public final class OperatorOptions {
     return leaseNamespace;
   }
 
-  /// Its name in the Lease and in Events.
+  /// The operator's name in the Lease and in Events.
   public String identity() {
     return environment.getOrDefault(
         "POD_NAME", environment.getOrDefault("HOSTNAME", "kvorum-operator"));
   }
 
-  /// Empty forevery address.
+  /// The host to listen on; empty means all addresses.
   String healthHost() {
     return healthAddress.substring(0, Math.max(0, healthAddress.lastIndexOf(':')));
   }
@@ -203,7 +203,7 @@ public final class OperatorOptions {
     return Integer.parseInt(healthAddress.substring(healthAddress.lastIndexOf(':') + 1));
   }
 
-  /// How many clusters may have their members renewed at a time.
+  /// The maximum number of clusters in a rolling restart at once.
   int renewals() {
     return renewals;
   }

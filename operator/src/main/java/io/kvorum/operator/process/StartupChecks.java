@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 /// hold the Lease and write a status. Other missing permissions are reported in a cluster's status.
 public final class StartupChecks {
 
-  /// Something is missing. The message is one line that says what, and what to do.
+  /// A prerequisite is missing. The one-line message names it and says what to do.
   public static final class Missing extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -136,7 +136,7 @@ public final class StartupChecks {
     return right.getVerb() + " " + right.getResource() + part;
   }
 
-  /// Whether it may watch Nodes, which no Role can grant. It works without.
+  /// Whether the operator may watch Nodes. This is optional, and needs a ClusterRole.
   public boolean mayWatchNodes() {
     return Stream.of("list", "watch").allMatch(verb -> isGranted(right(verb, Node.class).build()));
   }

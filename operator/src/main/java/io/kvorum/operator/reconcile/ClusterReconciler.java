@@ -65,18 +65,18 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterReconciler.class);
 
-  /// After a write there is more to do.
+  /// After a write, the next step follows immediately.
   private static final Duration AFTER_A_WRITE = Duration.ofMillis(1);
 
   /// The polling interval while the planner waits.
   private static final Duration WHILE_WAITING = Duration.ofMillis(500);
 
-  /// A member on a node that has its image is up within seconds, and sends no event then.
+  /// A member whose image is already pulled starts within seconds, and that triggers no event.
   private static final Duration WHILE_STARTING = Duration.ofMillis(100);
 
   private static final Duration QUICK_START = Duration.ofSeconds(5);
 
-  /// The store refuses changes for some seconds after others, by design.
+  /// The store intentionally rejects membership changes for a few seconds after a change.
   private static final Duration AFTER_A_REFUSAL = Duration.ofSeconds(1);
 
   /// A hung member causes no Kubernetes event, so a stable cluster is polled too.
@@ -149,13 +149,13 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
       if (!context.isPrimaryResourceDeleted() && cluster.hasFinalizer(Labels.FINALIZER)) {
         ownership.finalizeDeletion(settings);
       } else if (!cluster.isMarkedForDeletion() && !context.isPrimaryResourceFinalStateUnknown()) {
-        // A deletion that orphans would have marked it.
+        // An orphaning deletion would have set a deletion timestamp on the cluster.
         ownership.collectVolumes(settings);
       }
       return UpdateControl.noUpdate();
     }
     RejectedSteps refused = refusals.computeIfAbsent(id, _ -> new RejectedSteps());
-    // With those of an earlier cluster of the name, which may be about to be taken over.
+    // This includes the Pods of a previous cluster with the same name, which may be adopted.
     List<Pod> pods = informers.pods(namespace, id.getName());
     TlsState encryption =
         bundles
@@ -180,7 +180,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
     metrics.reconciled(id, ClusterFigures.of(settings.desired(), view, status), step, outcome);
     log(id, step, outcome);
     events.tell(cluster, step, outcome);
-    // After a write the next pass follows at once, and tells the details.
+    // After a write, the next reconciliation starts immediately and can save minor changes.
     boolean canWait =
         outcome instanceof StepOutcome.Made
             && before != null

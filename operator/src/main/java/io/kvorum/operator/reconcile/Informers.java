@@ -31,7 +31,7 @@ import java.util.Set;
 /// reconciliation of the cluster named in its label.
 public final class Informers implements ObjectCache, RecentWrites {
 
-  /// What is watched in each namespace. The first is the controller's own.
+  /// The types that are watched in each namespace. The first is the primary resource.
   public static final List<Class<? extends HasMetadata>> WATCHED =
       List.of(
           StoreCluster.class,
@@ -52,7 +52,7 @@ public final class Informers implements ObjectCache, RecentWrites {
     this.watchesNodes = watchesNodes;
   }
 
-  /// Made once, when the controller starts.
+  /// Creates the informers. Called once, when the controller starts.
   List<EventSource<?, StoreCluster>> start(EventSourceContext<StoreCluster> context) {
     for (Class<? extends HasMetadata> type : WATCHED) {
       if (!Api.GROUP.equals(HasMetadata.getGroup(type))) {

@@ -22,7 +22,7 @@ import java.time.Instant;
     generationAwareEventProcessing = false)
 public final class OperationReconciler implements Reconciler<StoreOperation> {
 
-  /// The cluster may be deleted while its operation runs.
+  /// Rechecks periodically, because the cluster may be deleted while its operation runs.
   private static final Duration LOOK_AGAIN_AFTER = Duration.ofSeconds(10);
 
   private final KubernetesClient client;
@@ -63,7 +63,7 @@ public final class OperationReconciler implements Reconciler<StoreOperation> {
     if (left.isPositive()) {
       return UpdateControl.<StoreOperation>noUpdate().rescheduleAfter(left);
     }
-    // Not another one that has got its name meanwhile.
+    // Lock the version, so that a new operation with the same name is not deleted.
     client
         .resource(operation)
         .lockResourceVersion(operation.getMetadata().getResourceVersion())

@@ -73,7 +73,7 @@ final class ClusterHealth {
     return result.text();
   }
 
-  /// The cluster's record as it is after this step.
+  /// The cluster's record after this step.
   ClusterRecord clusterRecord() {
     return clusterRecord;
   }
@@ -90,7 +90,7 @@ final class ClusterHealth {
     return (int) list.stream().filter(l -> !l.learner()).count();
   }
 
-  /// Without those that somebody else added.
+  /// The number of voters that the operator added.
   long ownVoters() {
     return list.stream().filter(l -> !l.learner() && memberOf(l) != null).count();
   }
@@ -99,7 +99,7 @@ final class ClusterHealth {
     return listKnown && voters() > 0 && healthyVoters >= voters() / 2 + 1;
   }
 
-  /// One that was removed a moment ago still answers as a voter.
+  /// Also checks the member list, because a just-removed member still responds as a voter.
   boolean isHealthyVoter(ObservedMember member) {
     return member.health() instanceof MemberHealth.Up up
         && !up.learner()
@@ -126,8 +126,8 @@ final class ClusterHealth {
         .orElse(null);
   }
 
-  /// Whether the store may well serve, and only the operator does not see it: Kubernetes finds a
-  /// quorum of the members ready.
+  /// Whether the store is probably serving although the operator cannot reach it: Kubernetes
+  /// reports a quorum of ready Pods.
   boolean isOutOfReach() {
     long ready = observed.members().stream().filter(ObservedMember::isReady).count();
     return !listKnown && clusterRecord.bootstrapped() && ready > observed.members().size() / 2;
@@ -143,7 +143,7 @@ final class ClusterHealth {
         : "";
   }
 
-  /// Why a member that Kubernetes finds ready does not answer the operator; empty if all do.
+  /// Why the operator cannot reach a member whose Pod is ready; empty if it reaches all of them.
   String whyUnreachable() {
     return observed.members().stream()
         .filter(member -> member.isReady() && member.health() instanceof MemberHealth.Silent)
@@ -175,7 +175,7 @@ final class ClusterHealth {
     return List.copyOf(alarms);
   }
 
-  /// The members whose Pods are of an earlier template, or still take plaintext from peers.
+  /// The members whose Pods have an outdated template or still accept plaintext from peers.
   List<String> behind() {
     return observed.members().stream()
         .filter(member -> member.pod() instanceof PodState.Present)

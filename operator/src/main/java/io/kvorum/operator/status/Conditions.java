@@ -66,7 +66,7 @@ final class Conditions {
     return conditions;
   }
 
-  /// The one word that somebody needs who looks at many clusters.
+  /// A one-word summary of the cluster's state.
   String verdict() {
     if (cluster.isHibernated()) {
       return "Hibernated";
@@ -83,7 +83,7 @@ final class Conditions {
     return notReady().isEmpty() ? "Healthy" : "Working";
   }
 
-  /// True when the cluster serves and is what the spec asks for.
+  /// True when the cluster is serving and matches its spec.
   private Condition ready() {
     return notReady()
         .map(trouble -> isNot("Ready", trouble.reason(), trouble.message()))
@@ -136,7 +136,7 @@ final class Conditions {
     return stall().or(() -> members.troubles().findFirst()).map(Problem::message);
   }
 
-  /// True while the operator works on it and can go on by itself.
+  /// True while the operator is changing the cluster and needs no intervention.
   private Condition reconciling() {
     boolean atRest = notReady().isEmpty() || settings.desired().paused() || cluster.isHibernated();
     return atRest || stall().isPresent()
@@ -147,7 +147,7 @@ final class Conditions {
             step instanceof Step.Done ? notReady().orElseThrow().message() : cluster.doing());
   }
 
-  /// True when somebody has to fix something.
+  /// True when a user has to fix something.
   private Condition stalled() {
     return stall()
         .map(trouble -> is("Stalled", trouble.reason(), trouble.message()))
@@ -158,7 +158,7 @@ final class Conditions {
     return Optional.ofNullable(stall);
   }
 
-  /// True once the cluster was whole for the first time, and from then on while a quorum answers.
+  /// True while a quorum responds, once the cluster has been fully formed for the first time.
   private Condition available() {
     if (settings.replicas() == 0) {
       return isNot("Available", "Hibernated", "spec.replicas is 0");
@@ -266,7 +266,7 @@ final class Conditions {
     return is("OperatorReachesMembers", "Reachable", "the operator can reach every ready Pod");
   }
 
-  /// What only the operator can judge of the spec.
+  /// Reports errors in the spec that the CRD's validation cannot detect.
   private Condition specAccepted() {
     long wanted = settings.desired().volumeBytes();
     for (ObservedMember member : observed.members()) {

@@ -16,10 +16,10 @@ import java.util.stream.Stream;
 /// planner decides whether a member is replaced.
 final class MemberProblems {
 
-  /// A Pod that has not started by then has a reason.
+  /// A Pod that has not started after this time has a problem.
   private static final Duration START_LIMIT = Duration.ofSeconds(45);
 
-  /// The time for a Pod to end, and for the next to start.
+  /// The time allowed for a Pod to terminate and for its replacement to start.
   private static final Duration RESTART_LIMIT = Duration.ofMinutes(2);
 
   private final ClusterHealth cluster;
@@ -37,7 +37,7 @@ final class MemberProblems {
   }
 
   private Optional<Problem> trouble(ObservedMember member) {
-    // The operator itself deletes the claims of those who left or never joined.
+    // The operator itself deletes the claims of members that left or never joined.
     boolean belongs =
         member.record().phase() != StoreMemberRecord.Phase.GONE
             && (member.seed() || member.record().memberId() != null);
@@ -64,7 +64,8 @@ final class MemberProblems {
     };
   }
 
-  /// Records are not kept up without a quorum, nor while the cluster is paused.
+  /// Uses the observed state, because StoreMembers are not updated without a quorum or while the
+  /// cluster is paused.
   private Optional<Problem> troubleOfVoter(ObservedMember member) {
     if (isCutOff(member)) {
       return Optional.of(new Problem("NoLeader", message(member, "it has no leader")));
@@ -80,8 +81,8 @@ final class MemberProblems {
         : Optional.empty();
   }
 
-  /// Its Pod is not ready either, so this is more than an election. Where others are down, they are
-  /// the trouble.
+  /// The member has no leader and its Pod is unready, so this is not just an election. If there is
+  /// no quorum and other members are down, those are reported instead.
   private boolean isCutOff(ObservedMember member) {
     return member.isCutOff()
         && !isPlanned(member)

@@ -19,7 +19,7 @@ final class StallDetector {
   private static final Pattern NOT_ROOT =
       Pattern.compile("etcdserver: (user name is empty|user name not found|permission denied)");
 
-  /// No start, election or growth of a volume takes so long.
+  /// Longer than any normal startup, election or volume expansion.
   private static final Duration PROGRESS_LIMIT = Duration.ofMinutes(5);
 
   /// Reasons that waiting does not fix.
@@ -108,7 +108,7 @@ final class StallDetector {
                     + " spec.config.quotaBackendBytes, then run etcdctl alarm disarm"));
   }
 
-  /// The operator has no password: the store knows it by its client certificate, or not at all.
+  /// The operator has no password. It can authenticate only with its client certificate.
   private Optional<Problem> lockedOut() {
     return NOT_ROOT
         .matcher(cluster.whyOutOfReach() + " " + cluster.doing())
@@ -164,7 +164,7 @@ final class StallDetector {
                     .formatted(member.name())));
   }
 
-  /// Whether the condition has had one status for too long, and not this one.
+  /// Whether the condition has had a status other than `good` for too long.
   private boolean hasLasted(String type, String good) {
     Condition condition = cluster.before(type);
     return condition != null

@@ -47,7 +47,7 @@ public final class StatusBuilder {
     this.conditions = new Conditions(cluster, members);
   }
 
-  /// `generation` is that of the spec the step was decided on.
+  /// `generation` is the generation of the spec that the step was based on.
   public static StoreClusterStatus of(
       ClusterSettings settings,
       ClusterView view,
@@ -120,7 +120,7 @@ public final class StatusBuilder {
     return cluster.ownVoters() == settings.replicas() ? "Running" : "Scaling";
   }
 
-  /// What is done for the operation. Book-keeping is none of the reader's business.
+  /// Describes the operation's progress. Bookkeeping steps are not shown.
   private String progress() {
     ClusterRecord.Operation operation = cluster.clusterRecord().operation();
     Step step = cluster.result().step();
@@ -128,7 +128,8 @@ public final class StatusBuilder {
     return tells || operation == null ? cluster.doing() : operation.reason();
   }
 
-  /// The highest that a member has told: it never falls, and matters most when none answers.
+  /// The highest feature level that any member has reported. It never decreases, and is kept while
+  /// no member responds, when it matters most.
   private @Nullable Integer featureLevel() {
     int highest =
         cluster.view().details().values().stream()
@@ -137,8 +138,8 @@ public final class StatusBuilder {
     return highest == 0 ? null : highest;
   }
 
-  /// The wanted Pod counts as accepted once a member answers from one, and nothing stands against
-  /// the next.
+  /// The desired Pod is accepted once a member responds from such a Pod and new Pods are not being
+  /// rejected.
   private @Nullable String acceptedPod() {
     boolean runs =
         observed.members().stream()
@@ -172,7 +173,7 @@ public final class StatusBuilder {
     return versions.isEmpty() ? null : versions.first();
   }
 
-  /// A text that sorts as versions do: 0.9 before 0.10.
+  /// A sort key for a version, so that 0.9 sorts before 0.10.
   private static String ordered(String version) {
     return NUMBER
         .matcher(version)
@@ -205,7 +206,7 @@ public final class StatusBuilder {
     };
   }
 
-  /// To the power of two above, so that a growing store writes its status a few times only.
+  /// Rounds up to a power of two, so that a growing store causes few status writes.
   private static String rounded(long bytes) {
     long mib = Math.max(1, (bytes + MIB - 1) / MIB);
     long power = Long.highestOneBit(mib);

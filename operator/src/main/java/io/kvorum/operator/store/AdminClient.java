@@ -48,17 +48,17 @@ import javax.net.ssl.SSLException;
 /// reconnects without inheriting a backoff.
 public final class AdminClient implements AutoCloseable {
 
-  /// Long enough for a busy member, short enough for a pass over a cluster.
+  /// Long enough for a busy member, and short enough not to hold up a reconciliation.
   private static final long DEADLINE_MILLIS = 2_000;
 
-  /// A leadership transfer waits for the new leader: an election's time.
+  /// A leadership transfer waits for the new leader, which can take as long as an election.
   private static final long MOVE_LEADER_MILLIS = 5_000;
 
-  /// A connection into nowhere is noticed by then. Servers refuse pings more often than every 5 s.
+  /// Detects dead connections. Servers reject pings that are less than 5 s apart.
   private static final long KEEP_ALIVE_SECONDS = 10;
 
-  /// Kvorum's members answer this header with a trailer. Their Status has the version of etcd's
-  /// API.
+  /// A Kvorum member answers this header with its product version in a trailer. The Status response
+  /// holds the etcd API version instead.
   private static final Metadata.Key<String> PRODUCT_VERSION =
       Metadata.Key.of("kvorum-version", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -68,14 +68,14 @@ public final class AdminClient implements AutoCloseable {
   private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
   private final Map<MemberEndpoint, ManagedChannel> channels = new ConcurrentHashMap<>();
 
-  /// What a status call gave: a reply, or the reason why there is none.
+  /// The result of a Status call: a reply, or the reason why there is none.
   public sealed interface StatusOutcome {
     record Replied(StatusReply reply) implements StatusOutcome {}
 
     record Silent(String why) implements StatusOutcome {}
   }
 
-  /// Asks all members at once; takes no longer than one call.
+  /// Calls all members in parallel, so it takes no longer than the slowest call.
   public Map<String, StatusOutcome> statuses(Map<String, MemberEndpoint> endpoints) {
     var calls = new LinkedHashMap<String, ListenableFuture<StatusReply>>();
     var outcomes = new LinkedHashMap<String, StatusOutcome>();
@@ -140,8 +140,8 @@ public final class AdminClient implements AutoCloseable {
     return level != null && level.matches("[0-9]{1,9}") ? Integer.parseInt(level) : 0;
   }
 
-  /// The member list as of now. Servers before 3.5 answer it from what they know themselves; after
-  /// a linearizable read on the same member that is no older than this call.
+  /// The current member list. etcd before 3.5 serves it from local state, so a linearizable read on
+  /// the same member comes first to bring that state up to date.
   public List<MemberReply> members(MemberEndpoint endpoint) {
     call(
         endpoint,
@@ -193,7 +193,7 @@ public final class AdminClient implements AutoCloseable {
     call(endpoint, "MemberUpdate", channel -> cluster(channel).memberUpdate(request));
   }
 
-  /// Only the leader itself takes this call.
+  /// Only the leader accepts this call.
   public void moveLeader(MemberEndpoint leader, String to) {
     var request = MoveLeaderRequest.newBuilder().setTargetID(number(to)).build();
     call(
@@ -221,7 +221,7 @@ public final class AdminClient implements AutoCloseable {
 
   private static String why(Status status) {
     if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-      // Its own text holds times: it would differ at each call, and so would every status.
+      // gRPC's own message includes timings, which would change the status on every call.
       return "request timed out";
     }
     String description = status.getDescription();
@@ -281,7 +281,7 @@ public final class AdminClient implements AutoCloseable {
     }
   }
 
-  /// Drops connections to members of a cluster that are not among these any more.
+  /// Closes the connections to a cluster's members that are no longer in `endpoints`.
   public void keepOnly(String hostSuffix, List<MemberEndpoint> endpoints) {
     for (MemberEndpoint known : List.copyOf(channels.keySet())) {
       if (known.host().endsWith(hostSuffix) && !endpoints.contains(known)) {

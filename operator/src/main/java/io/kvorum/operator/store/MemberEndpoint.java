@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
 /// the IP address, so that a slow DNS update does not make a member look dead.
 public record MemberEndpoint(String address, int port, String host, @Nullable Certificates tls) {
 
-  /// What the Secret of a plane holds, by its keys.
+  /// The PEM contents of a TLS Secret, by key.
   public record Certificates(String secret, Map<String, String> pems) {
 
     public static final List<String> KEYS = List.of("ca.crt", "tls.crt", "tls.key");
 
-    /// The same with another text under one key.
+    /// A copy with one key replaced.
     public Certificates with(String key, String pem) {
       var changed = new TreeMap<>(pems);
       changed.put(key, pem);
@@ -31,9 +31,9 @@ public record MemberEndpoint(String address, int port, String host, @Nullable Ce
       return pems.getOrDefault(key, "");
     }
 
-    /// The certificates under one of the keys.
+    /// Parses the certificates under a key.
     ///
-    /// @throws CertificateException saying which key holds what instead
+    /// @throws CertificateException naming the key and what is wrong with its content
     public List<X509Certificate> chain(String key) throws CertificateException {
       try {
         return Pem.certificates(pem(key));
@@ -50,7 +50,7 @@ public record MemberEndpoint(String address, int port, String host, @Nullable Ce
       }
     }
 
-    /// The keys without which nobody can be asked.
+    /// The required keys that are missing or empty.
     public List<String> missing() {
       return KEYS.stream().filter(key -> pem(key).isEmpty()).toList();
     }

@@ -29,9 +29,9 @@ final class CertManagerRequest {
 
   private CertManagerRequest() {}
 
-  /// Writes the Certificate, unless it is so already.
+  /// Creates or updates the Certificate if it differs.
   ///
-  /// @param name of the Certificate and of its Secret
+  /// @param name the name of both the Certificate and its Secret
   static void ask(
       KubernetesClient client,
       ClusterSettings settings,

@@ -26,19 +26,19 @@ import org.jspecify.annotations.Nullable;
 /// the members keep their current certificates.
 public final class CertificateBundles {
 
-  /// Passes follow each other within milliseconds, and Secrets are in no cache.
+  /// How long a result is reused. Secrets are not cached, and reconciliations can be only
+  /// milliseconds apart.
   private static final Duration GOOD_FOR = Duration.ofSeconds(3);
 
-  /// When nothing is wrong and nothing under way.
+  /// How long a result is reused when there is no fault and no rotation.
   private static final Duration GOOD_AT_REST_FOR = Duration.ofSeconds(10);
 
-  /// So long cert-manager may take before somebody has to look.
+  /// How long cert-manager may take before the delay is reported as a fault.
   private static final Duration ISSUING = Duration.ofSeconds(45);
 
   private final KubernetesClient client;
 
-  /// The last look: at which cluster and spec, since when these are the same, when, and what it
-  /// found.
+  /// The last check: its cluster and spec, when those last changed, when it ran, and its result.
   private List<Object> subject = List.of();
 
   private Instant since = Instant.EPOCH;
@@ -49,8 +49,8 @@ public final class CertificateBundles {
     this.client = client;
   }
 
-  /// Takes each plane's next step, unless the cluster is paused. A failure is a part of the answer:
-  /// repairs of members go on.
+  /// Performs the next step for each plane, unless the cluster is paused. A failure is returned
+  /// instead of thrown, so that member repairs continue.
   public TlsState keep(ClusterSettings settings, List<Pod> pods, Instant now) {
     List<Object> asked = List.of(settings.uid(), settings.spec(), settings.tlsDefaults());
     if (!asked.equals(subject)) {
@@ -66,7 +66,7 @@ public final class CertificateBundles {
               .map(plane -> new Pass(settings, secrets, plane, pods).run())
               .reduce(TlsState.NONE, TlsState::and);
     } catch (KubernetesClientException e) {
-      // Kubernetes can't answer now, or another operator was faster: what was found before stands.
+      // A transient error, or a conflict with another operator. Keep the previous result.
       if (!asked.equals(subject)) {
         found =
             new TlsState(
@@ -81,7 +81,7 @@ public final class CertificateBundles {
     return found.fault().isEmpty() && found.waiting().isEmpty() ? GOOD_AT_REST_FOR : GOOD_FOR;
   }
 
-  /// One look at one plane.
+  /// One check of one plane.
   private final class Pass {
 
     private final ClusterSettings settings;
@@ -119,8 +119,8 @@ public final class CertificateBundles {
       }
     }
 
-    /// The operator's administrator may have left out rights to Secrets and Certificates on
-    /// purpose.
+    /// Adds advice to a permission error. The administrator may have withheld access to Secrets and
+    /// Certificates on purpose.
     private String withAdvice(String refusal) {
       return refusal.matches(".* cannot \\w+ resource .*")
           ? refusal
@@ -151,9 +151,9 @@ public final class CertificateBundles {
       return CertificateCheck.fault(certificates, settings.asksForCertificates(plane), hosts);
     }
 
-    /// Writes what is next, and tells what is waited for then.
+    /// Performs the next write, and returns what the rotation is waiting for.
     private String advance(TlsPlaneSpec spec) throws GeneralSecurityException {
-      // Pods from before the bundles have mounted their source: that is where the way begins.
+      // Pods that predate bundles mount the source directly, so the bundle starts as a copy of it.
       for (Pod pod : pods) {
         String mounted = PodTemplate.secret(pod, plane);
         if (bundle == null
@@ -172,7 +172,7 @@ public final class CertificateBundles {
         }
         throw new CertificateException(words);
       }
-      // A Pod that is being deleted never starts again, and on a lost node it never ends.
+      // Skip terminating Pods. They never restart, and on a lost node they never disappear.
       List<Pod> staying = pods.stream().filter(pod -> !pod.isMarkedForDeletion()).toList();
       String fault =
           fault(
@@ -198,7 +198,8 @@ public final class CertificateBundles {
       return next.waiting();
     }
 
-    /// A kubelet brings a changed Secret within 90 seconds, but at once when the Pod changes.
+    /// The kubelet takes up to 90 seconds to sync a changed Secret, but syncs immediately when the
+    /// Pod changes.
     private void triggerSecretSync(Pod pod, Certificates awaited) {
       String key = Labels.AWAITED_BUNDLE + plane.text();
       String version =
@@ -213,11 +214,11 @@ public final class CertificateBundles {
                 PatchContext.of(PatchType.JSON_MERGE),
                 "{\"metadata\":{\"annotations\":{\"%s\":\"%s\"}}}".formatted(key, version));
       } catch (KubernetesClientException _) {
-        // The files arrive all the same, only later.
+        // The kubelet still syncs the files, only later.
       }
     }
 
-    /// Applications take the same steps as members.
+    /// Rotates the applications' certificate in step with that of the members.
     private void keepApplication(Certificates members, Certificates source)
         throws GeneralSecurityException {
       Certificates app = own("app");

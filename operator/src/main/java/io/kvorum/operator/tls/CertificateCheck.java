@@ -22,8 +22,8 @@ final class CertificateCheck {
 
   /// Why members can't use the Secret; empty if they can.
   ///
-  /// @param asClient whether the certificate is shown to servers, too
-  /// @param hosts the names that it must bear
+  /// @param asClient whether the certificate is also used as a client certificate
+  /// @param hosts the DNS names that it must include
   static String fault(Certificates own, boolean asClient, List<String> hosts) {
     if (own.missing().equals(Certificates.KEYS)) {
       return "Secret " + own.secret() + " does not exist or is empty";
@@ -50,13 +50,13 @@ final class CertificateCheck {
     }
   }
 
-  /// When the certificate, one of its chain, or its authority expires, whichever is first. It may
-  /// be past. Empty if the Secret holds no certificates.
+  /// The earliest expiry of the certificate, its chain and its CA, which may be in the past. Empty
+  /// if the Secret holds no certificates.
   static Optional<Instant> expiry(Certificates own) {
     try {
       List<X509Certificate> chain = own.chain("tls.crt");
       X500Principal issuer = chain.getLast().getIssuerX500Principal();
-      // A renewed authority may stand beside its earlier certificate.
+      // ca.crt may hold both the old and the renewed certificate of a CA.
       Optional<X509Certificate> authority =
           own.chain("ca.crt").stream()
               .filter(each -> each.getSubjectX500Principal().equals(issuer))

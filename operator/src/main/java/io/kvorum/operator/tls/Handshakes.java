@@ -38,7 +38,7 @@ record Handshakes(Plane plane, List<Pod> pods) implements Rotation.Evidence {
   private List<String> failing(Certificates own, Predicate<Certificate> expected)
       throws GeneralSecurityException {
     try {
-      // Nothing is sent, so it does not matter who answers.
+      // No data is sent, so the server need not be verified.
       var tls =
           (JdkSslContext)
               SslContextBuilder.forClient()
@@ -66,10 +66,11 @@ record Handshakes(Plane plane, List<Pod> pods) implements Rotation.Evidence {
             : !PodTemplate.secret(pod, plane).isEmpty());
   }
 
-  /// A member that does not run is waited for as well: it may be reading the old files just now.
+  /// A member that is not running fails the check, because it may be loading the old files right
+  /// now.
   private boolean passes(SSLContext tls, Pod pod, Predicate<Certificate> expected) {
     try (var socket = (SSLSocket) tls.getSocketFactory().createSocket()) {
-      // With TLS 1.3 the handshake is over for a client before the server has judged it.
+      // With TLS 1.3, the client's handshake completes before the server verifies its certificate.
       socket.setEnabledProtocols(new String[] {"TLSv1.2"});
       socket.setSoTimeout(TIMEOUT_MILLIS);
       socket.connect(

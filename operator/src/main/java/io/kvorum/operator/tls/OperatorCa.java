@@ -19,11 +19,11 @@ record OperatorCa(Certificates own, Instant now) {
   private static final Duration AUTHORITY_LIFE = Duration.ofDays(3_650);
   private static final Duration LEAF_LIFE = Duration.ofDays(90);
 
-  /// So far a node's clock may be behind the operator's.
+  /// How far a node's clock may be behind the operator's.
   private static final Duration SKEW = Duration.ofHours(1);
 
-  /// The one in the Secret, or a new one if that is empty. A renewal keeps name and key, so clients
-  /// that have the certificate from before go on.
+  /// Loads the CA from the Secret, or creates one if the Secret is empty. A renewal keeps the name
+  /// and key, so clients with the old CA certificate keep working.
   static OperatorCa of(Certificates stored, Instant now) throws GeneralSecurityException {
     if (!stored.missing().isEmpty()) {
       var name = new X500Principal("CN=%s,OU=%s".formatted(stored.secret(), UUID.randomUUID()));
@@ -50,7 +50,8 @@ record OperatorCa(Certificates own, Instant now) {
     return new OperatorCa(filled(stored, certificate, keys, certificate), now);
   }
 
-  /// The certificate in the Secret while that is good and this authority's, else a new one.
+  /// Returns the stored certificate if this CA issued it and it is not due for renewal. Otherwise
+  /// issues a new one.
   Certificates issue(Certificates stored, String commonName, List<String> hosts)
       throws GeneralSecurityException {
     X500Principal name = own.chain("tls.crt").getFirst().getSubjectX500Principal();
@@ -79,7 +80,7 @@ record OperatorCa(Certificates own, Instant now) {
         .with("ca.crt", authority);
   }
 
-  /// Also one that a clock made which was ahead.
+  /// A certificate that is not valid yet is also due: it was issued by a clock that ran ahead.
   private static boolean isDue(X509Certificate certificate, Instant now) {
     Instant from = certificate.getNotBefore().toInstant();
     Instant until = certificate.getNotAfter().toInstant();

@@ -11,11 +11,11 @@ import java.util.stream.Stream;
 /// certificate, then the old CA is removed. A kubelet may take minutes to deliver a Secret, so each
 /// step waits for proof that the previous one has arrived.
 ///
-/// @param bundle what the bundle shall hold now
-/// @param waiting what is waited for then; empty when the bundle equals its source
+/// @param bundle the bundle's next content
+/// @param waiting what the rotation then waits for; empty when the bundle equals its source
 record Rotation(Certificates bundle, String waiting) {
 
-  /// What the running members do. Each answers with the names of those who don't yet.
+  /// Checks of the running members. Each method returns the members that do not pass yet.
   interface Evidence {
 
     List<String> notAccepting(Certificates next) throws GeneralSecurityException;
@@ -38,8 +38,8 @@ record Rotation(Certificates bundle, String waiting) {
           bundle.with("ca.crt", both.toString()), "distributing the new CA to the members");
     }
     if (!bundle.pem("tls.crt").equals(source.pem("tls.crt"))) {
-      // A mere renewal waits for nobody: a member that is out of reach must not let all others
-      // expire.
+      // A renewal under the same CA does not wait. Otherwise one unreachable member could let all
+      // certificates expire.
       boolean sameAuthority =
           trusted.stream()
               .allMatch(each ->

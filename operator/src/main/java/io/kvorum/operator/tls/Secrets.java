@@ -23,7 +23,7 @@ public final class Secrets {
   private final KubernetesClient client;
   private final ClusterSettings settings;
 
-  /// As they were read: a Secret is written only over the version that was decided on.
+  /// The Secrets as they were read, so that writes use optimistic locking.
   private final Map<String, Optional<Secret>> seen = new HashMap<>();
 
   public Secrets(KubernetesClient client, ClusterSettings settings) {
@@ -39,7 +39,7 @@ public final class Secrets {
                 client.secrets().inNamespace(settings.naming().namespace()).withName(name).get()));
   }
 
-  /// The Secret's certificates; empty texts for what it lacks, or if there is none.
+  /// Reads a Secret's certificates. Missing keys, or a missing Secret, give empty strings.
   public Certificates read(String name) {
     Map<String, String> data = get(name).map(Secret::getData).orElse(Map.of());
     var pems = new TreeMap<String, String>();
@@ -52,13 +52,13 @@ public final class Secrets {
     return new Certificates(name, pems);
   }
 
-  /// As `read`, of one that the operator writes.
+  /// Like `read`, but fails if the Secret exists and does not belong to this cluster.
   Certificates readOwn(String name) throws CertificateException {
     requireOwn(settings, get(name).orElse(null));
     return read(name);
   }
 
-  /// What an earlier cluster of the same name left counts as this one's: its members may still run.
+  /// Also accepts an object of a previous cluster with the same name, whose members may still run.
   static void requireOwn(ClusterSettings settings, @Nullable HasMetadata there)
       throws CertificateException {
     if (there != null
@@ -71,7 +71,7 @@ public final class Secrets {
     }
   }
 
-  /// Writes a Secret of the cluster, unless it is so already.
+  /// Creates or updates a Secret of the cluster if it differs.
   Certificates write(Certificates wanted) throws CertificateException {
     Optional<Secret> there = get(wanted.secret());
     Optional<ObjectMeta> current =

@@ -26,7 +26,7 @@ public record TlsState(
 
   public static final TlsState NONE = new TlsState("", "", true, "", Map.of());
 
-  /// What can be said of it without reading a Secret.
+  /// The state that can be derived without reading any Secret.
   public static TlsState bySpec(ClusterSettings settings, List<Pod> pods) {
     String fault =
         "spec.tls.peer: peer TLS is already enabled and cannot be changed back to source None";
@@ -36,7 +36,7 @@ public record TlsState(
         : NONE;
   }
 
-  /// This plane and another, as one.
+  /// Combines the states of two planes.
   TlsState and(TlsState other) {
     boolean both = usable && other.usable;
     var all = new HashMap<>(expiries);
@@ -54,7 +54,7 @@ public record TlsState(
     return expiries.values().stream().min(Comparator.naturalOrder()).orElse(Instant.MAX);
   }
 
-  /// Why no member may be given a new Pod; empty if it may.
+  /// The reason why new Pods cannot be created; empty if they can.
   public String refusal() {
     return usable ? "" : fault.isEmpty() ? waiting : fault;
   }
