@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param outcome `Done`, `Waits`, `Refused` or `Unknown`
 /// @param lowestMayFail the lowest failure tolerance during the plan, in voters. A negative value
-///     means an outage. Null if there is no store yet, or no step.
+///   means an outage. Null if there is no store yet, or no step.
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record PlanView(
     String namespace,

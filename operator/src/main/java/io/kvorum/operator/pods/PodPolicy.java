@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 /// @param storeRepository the default image repository for members
 /// @param allowedImages images, repositories, or prefixes that end in `/*`; empty allows any
 /// @param allowsOverrides whether a spec may set the command, user, environment, volumes and
-///     sidecars
+///   sidecars
 public record PodPolicy(
     String storeRepository, List<String> allowedImages, boolean allowsOverrides) {
 

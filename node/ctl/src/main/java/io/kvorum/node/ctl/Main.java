@@ -62,7 +62,7 @@ public final class Main {
     return environment;
   }
 
-  /// The zero-terminated entries of a file of /proc; none where there is no such file.
+  /// Reads the NUL-terminated entries of a `/proc` file. Empty if the file cannot be read.
   private static List<String> entries(String file) {
     try {
       String text = Files.readString(Path.of(file), StandardCharsets.ISO_8859_1);

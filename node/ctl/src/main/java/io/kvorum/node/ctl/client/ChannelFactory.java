@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
 /// Creates gRPC channels, plaintext or TLS, that share one I/O thread.
 public final class ChannelFactory {
 
-  /// Netty's pools, events and search for a logger pay off in servers; here they are a third of a
-  /// command's time. Read when Netty is first used.
+  /// Turns off Netty's buffer pools and JFR events. They pay off in a server, but with its logger
+  /// lookup they take a third of a command's run time. Netty reads these on first use.
   private static final Map<String, String> LIGHT_START =
       Map.of(
           "io.grpc.netty.useCustomAllocator", "false",

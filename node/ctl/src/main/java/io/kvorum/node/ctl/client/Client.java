@@ -89,7 +89,7 @@ public final class Client implements AutoCloseable {
     return over(settings, endpoints, errors, session);
   }
 
-  /// A client for another thread; it shares this one's connections, and this one closes them.
+  /// A client for another thread. It shares this client's connections and does not own them.
   public Client sharing() {
     return new Client(settings, errors, connections, session);
   }

@@ -27,10 +27,10 @@ public record CtlConfig(
     Tls tls,
     Credentials credentials) {
 
-  /// How often an idle connection is probed, and how long an answer may take.
+  /// The keepalive ping interval, and the timeout for a ping's response.
   record KeepAlive(Duration time, Duration timeout) {}
 
-  /// The largest messages, in bytes.
+  /// The maximum message sizes, in bytes.
   record Limits(int requestBytes, int responseBytes) {
     private static final long DEFAULT_REQUEST_BYTES = 2 << 20;
 

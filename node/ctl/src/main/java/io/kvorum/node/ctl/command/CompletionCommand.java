@@ -140,7 +140,7 @@ public final class CompletionCommand {
   /// A shell's script, with the placeholders STEPS, CASES and GLOBALS.
   ///
   /// @param row the format of one of the CASES: a path and what may follow it
-  /// @param separator what stands between the STEPS, each a path and a subcommand: `'member add'`
+  /// @param separator the separator of the STEPS. Each is a path and a subcommand: `'member add'`
   private record Script(String row, String separator, String template) {
 
     String render(Map<String, Set<String>> next) {

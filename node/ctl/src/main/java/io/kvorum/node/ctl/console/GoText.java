@@ -70,7 +70,7 @@ public final class GoText {
     };
   }
 
-  /// The length of the well-formed UTF-8 sequence that starts here, 0 when none does.
+  /// The length of the valid UTF-8 sequence at this index, or 0 if there is none.
   static int utf8Length(ByteString bytes, int at) {
     int first = bytes.byteAt(at) & 0xff;
     int length = first < 0x80 ? 1 : first < 0xc2 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;

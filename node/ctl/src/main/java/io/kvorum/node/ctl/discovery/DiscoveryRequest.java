@@ -20,7 +20,7 @@ record DiscoveryRequest(
     parameters = Map.copyOf(parameters);
   }
 
-  /// Reads one from its URI and form.
+  /// Parses a request from its URI and form.
   ///
   /// @throws IllegalArgumentException if a percent escape is malformed
   static DiscoveryRequest of(String method, URI uri, String form, String base, String client) {

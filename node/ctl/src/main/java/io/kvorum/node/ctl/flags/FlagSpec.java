@@ -5,7 +5,7 @@ import java.util.Locale;
 /// The definition of a flag: name, optional shorthand letter, type, default and help text.
 public record FlagSpec(String name, char letter, Kind kind, String fallback, String help) {
 
-  /// Stands for "no letter".
+  /// The `letter` of a flag that has no shorthand.
   public static final char NO_LETTER = 0;
 
   /// The type of a flag. Every type except `SWITCH` takes a value.

@@ -100,7 +100,7 @@ public final class FlagValues {
     return GoDuration.parseSaturating(text(name));
   }
 
-  /// The comma-separated parts, empty ones left out.
+  /// The non-empty comma-separated parts of the value.
   public List<String> list(String name) {
     var parts = new ArrayList<String>();
     for (String part : text(name).split(",", -1)) {
@@ -111,7 +111,7 @@ public final class FlagValues {
     return parts;
   }
 
-  /// The bytes that raw text stands for.
+  /// Converts raw text back to bytes.
   public static ByteString bytes(String raw) {
     return ByteString.copyFrom(raw, StandardCharsets.ISO_8859_1);
   }

@@ -14,7 +14,7 @@ public final class GoJsonWriter {
 
   private final ConsoleOutput output;
 
-  /// Whether the next name or item follows another one.
+  /// Whether the next name or item needs a comma before it.
   private boolean follows;
 
   public GoJsonWriter(ConsoleOutput output) {
@@ -42,7 +42,7 @@ public final class GoJsonWriter {
     return raw((follows ? ",\"" : "\"") + name + "\":", false);
   }
 
-  /// Comes before each value of a list.
+  /// Call this before each value of a list.
   public GoJsonWriter item() throws ConsoleOutput.Closed {
     return raw(follows ? "," : "", false);
   }
@@ -89,7 +89,7 @@ public final class GoJsonWriter {
     return begin().fields(message).end();
   }
 
-  /// The fields of a message, inside an object that is open.
+  /// Writes a message's fields into the current object.
   GoJsonWriter fields(Message message) throws ConsoleOutput.Closed {
     for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
       if (field.isRepeated()) {

@@ -84,7 +84,7 @@ record JsonFormat(boolean hex, ConsoleOutput output) implements OutputFormat {
     }
   }
 
-  /// Begins an object with the header's fields in it, as Go's embedded structures do.
+  /// Begins an object and inlines the header's fields, as Go does for an embedded struct.
   private static void open(GoJsonWriter json, ResponseHeader header) throws ConsoleOutput.Closed {
     json.begin().fields(header);
   }
@@ -122,7 +122,7 @@ record JsonFormat(boolean hex, ConsoleOutput output) implements OutputFormat {
     json.end();
   }
 
-  /// With `--hex`, ids are hexadecimal text.
+  /// With `--hex`, IDs are hexadecimal strings.
   private void members(GoJsonWriter json, MemberListResponse response) throws ConsoleOutput.Closed {
     if (!hex) {
       json.message(response);

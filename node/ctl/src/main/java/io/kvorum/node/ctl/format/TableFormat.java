@@ -9,7 +9,7 @@ import java.util.Locale;
 /// The `table` format. Long cells are wrapped between words.
 record TableFormat(ConsoleOutput output) implements OutputFormat {
 
-  /// The widest a column gets before its cells are broken into lines.
+  /// The column width above which cells are wrapped.
   private static final int CELL_WIDTH_MAX = 30;
 
   @Override
@@ -46,7 +46,7 @@ record TableFormat(ConsoleOutput output) implements OutputFormat {
     return (cells.isEmpty() ? table : table.append(rule)).toString();
   }
 
-  /// Breaks the cells of a row at the widths reached so far, which they may widen.
+  /// Wraps a row's cells at the current column widths, and increases `widths` where needed.
   private static List<List<String>> broken(List<String> row, int[] widths) {
     var lines = new ArrayList<List<String>>();
     for (int column = 0; column < widths.length; column++) {

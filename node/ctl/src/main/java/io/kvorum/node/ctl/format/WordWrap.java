@@ -12,7 +12,8 @@ public final class WordWrap {
 
   private WordWrap() {}
 
-  /// The columns a text takes on a terminal: two for wide letters, none for combining marks.
+  /// The terminal width of a text. Wide characters count as two columns, and combining marks as
+  /// none.
   static int width(String text) {
     return text.codePoints().map(WordWrap::width).sum();
   }
@@ -38,8 +39,8 @@ public final class WordWrap {
     return wide ? 2 : 1;
   }
 
-  /// The lines whose unused space, squared and summed over all but the last, is least. A word is
-  /// never broken; the last word may push the limit out.
+  /// Minimizes the sum of the squared unused space on all lines but the last. Words are never
+  /// split. If the last word is longer than the limit, its length becomes the limit.
   public static List<String> lines(String text, int limit) {
     String[] words = text.replace('\n', ' ').split(" ", -1);
     int bound = Math.max(limit, words[words.length - 1].length());

@@ -30,7 +30,7 @@ final class KeyMergeJoin {
     this.target = target;
   }
 
-  /// The next key's pair; null when both are read.
+  /// The next key's pair, or null when both sides are exhausted.
   @Nullable Pair next() throws CtlFailure, IOException {
     KeyValue left = source.peek();
     KeyValue right = target.peek();

@@ -37,9 +37,9 @@ final class KeyPager {
     this.left = store.scope();
   }
 
-  /// The next pair without taking it; null at the end.
+  /// Returns the next pair without consuming it, or null at the end.
   ///
-  /// @throws CtlFailure `RpcErrors.isCompacted` when the revision was compacted meanwhile
+  /// @throws CtlFailure `RpcErrors.isCompacted` if the revision has been compacted
   @Nullable KeyValue peek() throws CtlFailure, IOException {
     if (fetched.isEmpty() && more) {
       fetch();

@@ -36,13 +36,13 @@ final class LeaseMirror implements AutoCloseable {
 
   private static final Duration TICK = Duration.ofMillis(250);
 
-  /// How long renewals wait for their answers.
+  /// The timeout for the responses to a round of renewals.
   private static final Duration ANSWERS_MAX = Duration.ofSeconds(3);
 
   /// The TTL for a lease that ended before its TTL could be read. It will be revoked soon.
   private static final long ENDED_TTL_SECONDS = 60;
 
-  /// One lease as the target holds it.
+  /// The target's copy of one lease.
   private static final class Copy {
     private final long seconds;
     private volatile long renewedNanos = System.nanoTime();
@@ -79,7 +79,7 @@ final class LeaseMirror implements AutoCloseable {
     return copies.size();
   }
 
-  /// Copies all leases that the source has and the target has not.
+  /// Copies all of the source's leases that the target lacks.
   void copyAll() throws CtlFailure, IOException {
     Set<Long> wanted = list(source);
     for (long id : list(target)) {
@@ -200,7 +200,7 @@ final class LeaseMirror implements AutoCloseable {
     }
   }
 
-  /// Renews leases over one stream; false when not all answers came.
+  /// Renews leases over one stream. Returns false if a response is missing.
   private boolean renew(Client renewals, List<Long> due) {
     var answers = new CountDownLatch(due.size());
     StreamObserver<LeaseKeepAliveRequest> requests =

@@ -86,7 +86,7 @@ final class Migration {
     }
   }
 
-  // ---- the beginning
+  // ---- setup
 
   private void requireEmptyTarget() throws CtlFailure, IOException {
     ResponseHeader from = source.header();
@@ -250,7 +250,7 @@ final class Migration {
     }
   }
 
-  // ---- the end
+  // ---- verification
 
   private MigrationVerifier.Result compare(long here, long there) throws CtlFailure, IOException {
     progress.report(

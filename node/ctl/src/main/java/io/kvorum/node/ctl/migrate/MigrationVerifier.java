@@ -21,7 +21,7 @@ final class MigrationVerifier {
   /// The result of a comparison.
   ///
   /// @param digest the SHA-256 of the compared data in the source
-  /// @param differences some of the keys that differ, with how
+  /// @param differences descriptions of some of the differences
   record Result(long keys, long different, String digest, List<String> differences) {
     Result {
       differences = List.copyOf(differences);

@@ -118,7 +118,7 @@ final class V2Client implements AutoCloseable {
     }
   }
 
-  /// The members, by their ids.
+  /// Lists the members.
   List<V2Member> members() throws CtlFailure, ConsoleOutput.Closed {
     HttpResponse<String> response = send(Request.get("/v2/members"), true);
     var members = new ArrayList<V2Member>();
@@ -258,7 +258,7 @@ final class V2Client implements AutoCloseable {
         true);
   }
 
-  /// `a=1&b=2` of raw text.
+  /// Encodes raw-text parameters as `a=1&b=2`.
   private static String encoded(Map<String, String> parameters) {
     return parameters.entrySet().stream()
         .map(entry -> entry.getKey() + "=" + percent(entry.getValue()))
@@ -276,7 +276,7 @@ final class V2Client implements AutoCloseable {
     return path.toString();
   }
 
-  /// Raw text, one character per byte, in the form that URLs and forms take.
+  /// Percent-encodes raw text (one character per byte) for URLs and forms.
   private static String percent(String raw) {
     var encoded = new StringBuilder();
     for (int i = 0; i < raw.length(); i++) {

@@ -25,7 +25,6 @@ public final class V2Ctl {
   private static final int WIDTH = 34;
   private static final List<String> USERS = List.of("user", "role", "auth");
 
-  /// What `help` and `--help` are.
   private static final FlagSpec HELP = FlagSpec.toggle("help", "show this help").withLetter('h');
 
   private static final FlagSpec VERSION =

@@ -99,7 +99,7 @@ record V2CtlConfig(
     return List.of(DEFAULT_ENDPOINTS.split(",", -1));
   }
 
-  /// URLs without a path; `host:port` alone is http.
+  /// Validates the endpoints and converts them to base URLs. The default scheme is http.
   private static List<String> checked(List<String> endpoints) throws CtlFailure {
     for (String endpoint : endpoints) {
       if (ClientEndpoint.parse(endpoint).isUnix()) {
@@ -111,7 +111,7 @@ record V2CtlConfig(
     return endpoints.stream().map(V2CtlConfig::url).toList();
   }
 
-  /// A base URL without the slash at its end.
+  /// The endpoint's base URL, without a trailing slash.
   static String url(String endpoint) {
     String url = endpoint.contains("://") ? endpoint : "http://" + endpoint;
     return url.endsWith("/") ? url.substring(0, url.length() - 1) : url;

@@ -25,7 +25,7 @@ record V2Invocation(
     return arguments.getFirst();
   }
 
-  /// The second argument, or all that comes on standard input.
+  /// The second argument, or else all of standard input.
   String value() throws CtlFailure, IOException {
     if (arguments.size() > 1) {
       return arguments.get(1);

@@ -6,7 +6,7 @@ import com.google.gson.JsonObject;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A member as API v2 shows it; its id is in hexadecimal.
+/// A member in API v2. Its ID is hexadecimal.
 record V2Member(String id, String name, List<String> peerUrls, List<String> clientUrls) {
 
   V2Member {

@@ -54,7 +54,7 @@ record V2ResponseNode(
     return nodes == null ? List.of() : nodes;
   }
 
-  /// In the form of etcd's Go client, which differs a little from the server's.
+  /// Prints the node as etcd's Go client does, which differs slightly from the server's format.
   void print(GoJsonWriter json) throws ConsoleOutput.Closed {
     json.begin().name("key").text(key);
     if (dir) {

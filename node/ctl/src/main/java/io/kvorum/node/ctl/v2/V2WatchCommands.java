@@ -51,7 +51,7 @@ final class V2WatchCommands {
       throws CtlFailure, IOException {
     boolean recursive = invocation.flags().on("recursive");
     long after = invocation.flags().number("after-index");
-    // Ctrl-C is the way to end a watch, so it is no failure.
+    // Ctrl-C is the normal way to end a watch, so exit with success.
     ShutdownSignals.listen(() -> ShutdownSignals.endWith(ExitStatus.OK));
     try (V2Client client = invocation.client()) {
       boolean more = true;

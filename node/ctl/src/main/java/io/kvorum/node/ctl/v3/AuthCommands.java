@@ -97,7 +97,7 @@ public final class AuthCommands {
 
   private AuthCommands() {}
 
-  /// Makes a call, and prints its response with `confirmation` as the simple format.
+  /// Makes a call and prints its response. The simple format prints `confirmation` instead.
   private static <Q, R extends Message> void confirm(
       Invocation invocation, String confirmation, MethodDescriptor<Q, R> method, Q request)
       throws CtlFailure, IOException {

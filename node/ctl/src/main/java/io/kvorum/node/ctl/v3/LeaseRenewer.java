@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// Renews one lease at a third of its TTL until it expires or is revoked, with endpoint failover.
 final class LeaseRenewer {
 
-  /// One request is answered before the next is sent.
+  /// A small queue is enough, because only one request is in flight.
   private static final int UNREAD_MAX = 8;
 
   private static final Duration RECONNECT_PAUSE = Duration.ofMillis(500);
@@ -38,7 +38,7 @@ final class LeaseRenewer {
   private final long id;
   private final BlockingQueue<Signal> signals = new ArrayBlockingQueue<>(UNREAD_MAX);
 
-  /// @param client the connection to renew it over
+  /// @param client the client that sends the renewals
   LeaseRenewer(Invocation invocation, Client client, long id) {
     this.invocation = invocation;
     this.client = client;
@@ -95,7 +95,8 @@ final class LeaseRenewer {
     throw CtlFailure.of(ExitStatus.BAD_CONNECTION, "context deadline exceeded");
   }
 
-  /// Renews until the lease is gone (its last answer) or the stream breaks (null).
+  /// Renews until the lease is gone, and returns the last response. Returns null if the stream
+  /// breaks.
   private @Nullable LeaseKeepAliveResponse renewForever() throws CtlFailure, ConsoleOutput.Closed {
     signals.clear();
     StreamObserver<LeaseKeepAliveRequest> requests = open(client);

@@ -149,7 +149,8 @@ public final class LockCommands {
     }
   }
 
-  /// Prints leaders until a signal comes. A stream that breaks is opened again elsewhere.
+  /// Prints each new leader until the session ends. Fails over to another endpoint if the stream
+  /// breaks.
   private static void listen(Invocation invocation, LeaseSession session, LeaderRequest request)
       throws CtlFailure, IOException {
     long printed = 0;

@@ -11,7 +11,7 @@ final class PermissionText {
 
   private PermissionText() {}
 
-  /// What a role allows. Root has no permissions of its own and may do everything.
+  /// Describes a role's permissions. Root has full access without explicit permissions.
   static List<String> lines(String role, List<Permission> permissions) {
     var lines = new ArrayList<String>();
     lines.add("Role " + role);
@@ -49,7 +49,7 @@ final class PermissionText {
     return "[" + key + ", " + end.toStringUtf8() + ")" + (isPrefix ? " (prefix " + key + ")" : "");
   }
 
-  /// The key or the range that a permission is on.
+  /// The key or range that a permission applies to.
   static String subject(Permission permission) {
     String key = permission.getKey().toStringUtf8();
     ByteString end = permission.getRangeEnd();

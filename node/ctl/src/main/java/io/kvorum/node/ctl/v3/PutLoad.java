@@ -36,7 +36,7 @@ final class PutLoad {
 
   /// The measurements.
   ///
-  /// @param rate successful puts a second
+  /// @param rate successful puts per second
   record Result(
       double rate, double slowestSeconds, double deviationSeconds, Map<String, Integer> errors) {
     Result {

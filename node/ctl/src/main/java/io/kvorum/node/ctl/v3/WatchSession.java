@@ -141,7 +141,7 @@ final class WatchSession {
   private void handle(Input input) throws CtlFailure, IOException {
     switch (input) {
       case Input.Start(Watcher watcher) -> {
-        // Opening the stream asks for all watches that are not confirmed, this one too.
+        // Opening the stream creates all unconfirmed watches, including this one.
         asked.add(watcher);
         if (stream == null) {
           open();
