@@ -1,5 +1,7 @@
-/// What an operator may set, from where (flags, environment, file), and what the member makes of
-/// it.
+/// The settings of members and proxies, read from flags, environment variables or a YAML file.
+///
+/// [FlagTable] lists the member's flags, and [NodeConfigReader] turns them into a [NodeConfig]. To
+/// add a flag, follow "Add a flag to the member" in `CONTRIBUTING.md`.
 @NullMarked
 package io.kvorum.node.runtime.config;
 

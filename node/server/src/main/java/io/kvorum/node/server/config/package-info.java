@@ -1,4 +1,5 @@
-/// What a member runs with, once the flags are read and its identity is decided.
+/// [MemberConfig]: a member's validated settings and its identity. The flags are declared in
+/// `io.kvorum.node.runtime.config`.
 @NullMarked
 package io.kvorum.node.server.config;
 

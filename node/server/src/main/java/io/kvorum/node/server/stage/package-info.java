@@ -1,5 +1,6 @@
-/// The pipeline of a write: the Raft, log and apply stages, each with one thread and a bounded
-/// queue.
+/// The pipeline of a write: [RaftStage], [LogStage] and [ApplyStage]. Each has a mailbox and runs
+/// on one thread. Only the mailbox for client requests has a capacity; when it is full, requests
+/// are refused.
 @NullMarked
 package io.kvorum.node.server.stage;
 
