@@ -30,7 +30,7 @@ public final class Main {
     try {
       code = run(List.of(args));
     } catch (Throwable defect) {
-      // Not thrown on: threads that run already would keep the process, and its ports.
+      // Not rethrown: running threads would keep the process alive and its ports open.
       Logs.openIfClosed();
       Optional<StartFailure> known = StopReasons.ofInstallation(defect);
       LoggerFactory.getLogger("node")
@@ -40,8 +40,8 @@ public final class Main {
     ProcessExit.now(code.code());
   }
 
-  /// A Pod's name may appear a moment after somebody has asked for it, and its address goes with
-  /// it.
+  /// Disables the DNS cache. A Pod's name may appear just after a failed lookup, and its address
+  /// changes with the Pod.
   private static void rememberNoNames() {
     Security.setProperty("networkaddress.cache.negative.ttl", "0");
     Security.setProperty("networkaddress.cache.ttl", "0");

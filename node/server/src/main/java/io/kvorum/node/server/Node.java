@@ -52,7 +52,7 @@ final class Node {
   private final ClusterProbe probe;
   private final CompletableFuture<End> end = new CompletableFuture<>();
 
-  /// Whether the run only waits for its end.
+  /// Whether start-up is complete.
   private volatile boolean started;
 
   /// Why a run ends.
@@ -68,18 +68,18 @@ final class Node {
     this.probe = probe;
   }
 
-  /// Asks the run to end gracefully; false when it has been asked before.
+  /// Requests a graceful stop. Returns false if the run is already stopping.
   boolean stop(int signal) {
     return end.complete(new End.Asked(signal));
   }
 
-  /// Whether it is still on its way, perhaps waiting for others to be found: it serves nobody yet,
-  /// and what it has written is as good after a kill.
+  /// Whether the node is still starting, perhaps waiting for discovery. It serves no clients yet,
+  /// so it is safe to kill.
   boolean isStarting() {
     return !started;
   }
 
-  /// Ends the run because of a failure that nobody handled.
+  /// Ends the run because of an unhandled failure.
   void fail(Throwable failure) {
     if (!end.complete(new End.Stopped(new StopReason.Defect(failure)))) {
       log.error("unexpected error", failure);
@@ -104,7 +104,7 @@ final class Node {
     }
   }
 
-  /// Runs a member, or a proxy when there are members enough.
+  /// Runs a member, or a proxy if discovery finds the cluster full.
   private ExitCode takePart() throws IOException {
     String founders;
     try (Member.Preparation _ = start.prepare();
@@ -122,7 +122,7 @@ final class Node {
     return forward(peerUrls(founders));
   }
 
-  /// Who the members are that an explicit proxy serves.
+  /// Returns the peer URLs of the members behind an explicitly configured proxy.
   private List<URI> founders() {
     if (config.cluster().discovery().orElse(null) instanceof DiscoveryConfig.Http place) {
       try (TokenDiscovery search = TokenDiscovery.at(place)) {
@@ -216,7 +216,7 @@ final class Node {
     }
   }
 
-  /// Who this member is; recorded in the directory.
+  /// Decides this member's identity and records it in the data directory.
   private Bootstrap.Decision decide(DataDirectory directory, Bootstrap.Peers peers) {
     Bootstrap.Decision decision = new Bootstrap(config, directory, peers).decide();
     log.atInfo()
@@ -231,7 +231,7 @@ final class Node {
     return decision;
   }
 
-  /// What a member that is about to start says to others, and asks them.
+  /// The peer calls that a member makes and answers during bootstrap.
   private final class BootstrapPeers implements Bootstrap.Peers {
     private final NodeTls tls;
     private final PeerPort port;
@@ -302,8 +302,8 @@ final class Node {
         .orElseGet(() -> lastWords(ExitCode.INTERNAL, "a bug in Kvorum", unexpected));
   }
 
-  /// The one line that says why the run ends and what to do about it. From here on the end waits
-  /// for nobody for long, whoever reads the log included.
+  /// Logs one line that says why the run ends and what to do. It also sets an exit deadline, so
+  /// that nothing can block the exit, not even a stalled log reader.
   private static ExitCode lastWords(
       ExitCode code, @Nullable String why, @Nullable Throwable cause) {
     ProcessExit.atLatest(code);
@@ -319,7 +319,7 @@ final class Node {
     return code;
   }
 
-  /// What the member tells: durations for the metrics, and its end.
+  /// Handles the member's events: durations for the metrics, and its stop.
   private final class Events implements MemberEvents {
     private final DataDirectory directory;
     private final MemberMetrics metrics;

@@ -21,7 +21,7 @@ import java.util.Map;
 /// Reads the command line, sets up logging and signal handlers, and runs a [Node].
 final class NodeLauncher {
 
-  /// Port 9 of a documentation address: connecting a datagram socket sends nothing, it only asks
+  /// A documentation address. Connecting a datagram socket to it sends nothing and only consults
   /// the routing table.
   private static final InetSocketAddress ANYWHERE =
       new InetSocketAddress(InetAddress.ofLiteral("192.0.2.1"), 9);
@@ -34,7 +34,7 @@ final class NodeLauncher {
     this.probe = probe;
   }
 
-  /// Does what the command line asks for; the returned code is the process's.
+  /// Runs the command line and returns the exit code of the process.
   ExitCode run(List<String> arguments, Map<String, String> environment) {
     try {
       return switch (NodeConfigReader.read(arguments, environment, NodeLauncher::defaultRoute)) {

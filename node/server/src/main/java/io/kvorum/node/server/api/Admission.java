@@ -25,7 +25,7 @@ public final class Admission {
     this.maxRequestBytes = maxRequestBytes;
   }
 
-  /// Proposes the command for the call that is being handled, or refuses it.
+  /// Proposes the command for the current call, or rejects it.
   public void propose(Command command, UnaryCall<?> call) {
     if (backend.accounts().enabled()) {
       propose(command, ClientIdentity.Credentials.current(), call);
@@ -34,8 +34,8 @@ public final class Admission {
     }
   }
 
-  /// Proposes the command on behalf of a caller, or refuses it. Whether the caller may is decided
-  /// where the command is applied.
+  /// Proposes the command on behalf of a caller, or rejects it. Permissions are checked when the
+  /// command is applied.
   public void propose(Command command, ClientIdentity.Credentials credentials, UnaryCall<?> call) {
     if (!backend.accounts().enabled()) {
       admit(command, call);
@@ -74,7 +74,7 @@ public final class Admission {
     return backend.bytesInUse() > backend.quotaBytes() - cost;
   }
 
-  /// Tells the cluster that this member is full; one proposal at a time is enough.
+  /// Raises the NOSPACE alarm for this member, with at most one proposal in flight.
   private void raiseAlarm() {
     boolean raised = backend.alarms().contains(new Alarm(backend.memberId(), Alarm.Type.NO_SPACE));
     if (raised || !raisingAlarm.compareAndSet(false, true)) {

@@ -11,7 +11,7 @@ import io.kvorum.node.runtime.rpc.ApiError;
 public final class ApiErrors {
   private ApiErrors() {}
 
-  /// A command or a read was refused by the state machine, or wrong in itself.
+  /// Maps a command or read that is invalid, or that the state machine rejected.
   public static ApiError of(Outcome.Failure failure) {
     return switch (failure) {
       case Outcome.RevisionCompacted _ -> ApiError.COMPACTED;
@@ -38,7 +38,7 @@ public final class ApiErrors {
     };
   }
 
-  /// Users, roles and permissions do not allow it.
+  /// Maps an authentication or permission failure.
   public static ApiError of(AuthRefusal reason) {
     return switch (reason) {
       case NOT_ENABLED -> ApiError.AUTH_NOT_ENABLED;
@@ -60,7 +60,7 @@ public final class ApiErrors {
     };
   }
 
-  /// A request came to nothing, or to nothing that is known.
+  /// Maps a request that failed or whose outcome is unknown.
   public static ApiError of(Answer.Refused refused) {
     return switch (refused) {
       case Answer.TooManyRequests _ -> ApiError.TOO_MANY_REQUESTS;

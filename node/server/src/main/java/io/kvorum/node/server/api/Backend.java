@@ -19,53 +19,53 @@ public interface Backend {
 
   long memberId();
 
-  /// Whom this member follows, or itself.
+  /// The current leader, which may be this member.
   Leader leader();
 
-  /// A term and who leads in it.
+  /// A term and its leader.
   ///
-  /// @param memberId 0 while nobody is known to lead
+  /// @param memberId 0 while no leader is known
   record Leader(long term, long memberId) {}
 
   boolean isLearner();
 
-  /// Whether local state is always fresh: this member leads alone.
+  /// Whether this member is the leader and only voter, so that local state is always fresh.
   boolean readsAlone();
 
   Cluster cluster();
 
-  /// The state behind the last batch, retained for the caller, who closes it.
+  /// Retains a view of the state after the last batch. The caller closes it.
   ReadView retainView();
 
-  /// The revision of the state behind the last batch.
+  /// The revision as of the last batch.
   long revision();
 
   /// The bytes that count against the quota, as of the last batch.
   long bytesInUse();
 
-  /// The users and roles as of the last batch, and whether they are in force.
+  /// The users and roles as of the last batch, and whether auth is enabled.
   Accounts accounts();
 
-  /// The feature level in force as of the last batch.
+  /// The cluster's feature level as of the last batch.
   int featureLevel();
 
   PageCounts pageCounts();
 
-  /// The memory of answers that are read or sent.
+  /// The memory budget for responses that are being read or sent.
   ResponseMemory answerMemory();
 
-  /// Hands a request to the Raft stage; it is answered in any case.
+  /// Submits a request to the Raft stage. The request always gets an answer.
   void submit(Request request);
 
-  /// Hands a command of the member's own to the Raft stage; users' rights do not limit it.
+  /// Proposes an internal command, which is not subject to user permissions.
   void propose(Command command, PendingCall call);
 
-  /// The same, valid in this term only: no other leader takes it up.
+  /// Proposes an internal command that is valid only in the given term. No later leader accepts it.
   void propose(Command command, long onlyInTerm, PendingCall call);
 
-  /// Runs a read that may take long or touch the disk away from the event loops.
+  /// Runs a read that may be slow or touch the disk outside the event loops.
   ///
-  /// @return false if too many wait
+  /// @return false if the queue is full
   boolean offerSlowRead(Runnable read);
 
   /// The effective quota in bytes; [Long#MAX_VALUE] if there is none.

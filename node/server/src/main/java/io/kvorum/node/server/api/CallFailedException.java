@@ -16,7 +16,7 @@ public final class CallFailedException extends RuntimeException {
     return error;
   }
 
-  /// The error behind whatever a future failed with.
+  /// Returns the [ApiError] among the causes of a failure, or a timeout if there is none.
   public static ApiError errorOf(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof CallFailedException failed) {

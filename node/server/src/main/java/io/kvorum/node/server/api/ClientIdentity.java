@@ -11,28 +11,29 @@ import org.jspecify.annotations.Nullable;
 
 /// The user behind a call, according to its token or certificate at the time of the check.
 public sealed interface ClientIdentity {
-  /// A user, or nobody.
+  /// A user, or an anonymous caller.
   record Known(Identity identity) implements ClientIdentity {
     public static final Known NOBODY = new Known(Identity.NOBODY);
   }
 
-  /// The token is none of ours, or no longer.
+  /// The token is invalid or has expired.
   record BadToken() implements ClientIdentity {}
 
-  /// What a call came with. Asked anew for each request of a stream, since tokens expire.
+  /// The credentials of a call. They are checked again for each request of a stream, because tokens
+  /// expire.
   @FunctionalInterface
   interface Credentials {
     Context.Key<Credentials> KEY = Context.keyWithDefault("credentials", () -> Known.NOBODY);
 
     ClientIdentity caller();
 
-    /// Those of the call that is being handled.
+    /// Returns the credentials of the current call.
     static Credentials current() {
       return KEY.get(Context.current());
     }
   }
 
-  /// The error that stands against what the caller wants, if there is one.
+  /// Returns the error that denies the caller's request, or null if it is allowed.
   default @Nullable ApiError refusal(
       Accounts accounts, Function<Access, @Nullable AuthRefusal> want) {
     if (!accounts.enabled()) {
@@ -47,8 +48,9 @@ public sealed interface ClientIdentity {
     };
   }
 
-  /// The same for what goes on after it was let in: rights may change meanwhile, but a new
-  /// password, the end of the user, and auth that is switched off or on end it.
+  /// Like [#refusal], for a stream that was admitted earlier. It survives permission changes that
+  /// still allow it. It fails if the password changes, the user is deleted, or auth is switched off
+  /// or on.
   default @Nullable ApiError laterRefusal(
       Accounts accounts, Function<Access, @Nullable AuthRefusal> want) {
     if (!(this instanceof Known(Identity(String user, long since))) || user.isEmpty()) {

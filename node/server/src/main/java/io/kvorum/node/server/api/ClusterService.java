@@ -31,7 +31,7 @@ import java.util.function.LongSupplier;
 
 /// The Cluster service: adds, removes, updates, promotes and lists members.
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
-  /// Headers of membership answers carry no revision.
+  /// Headers of membership responses carry no revision.
   private static final long NO_REVISION = 0;
 
   private final Backend backend;

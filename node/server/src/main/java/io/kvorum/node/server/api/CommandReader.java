@@ -22,7 +22,7 @@ import java.util.List;
 final class CommandReader {
   private CommandReader() {}
 
-  /// The request says something that no command can.
+  /// The request cannot be expressed as a command.
   static final class Unreadable extends Exception {
     private static final long serialVersionUID = 1L;
     private final ApiError error;
@@ -137,7 +137,7 @@ final class CommandReader {
         bytes(compare.getValue()));
   }
 
-  /// The operand that the target asks for; what the union does not hold counts as zero.
+  /// Returns the operand for the compare's target, or zero if the union holds another field.
   private static long number(io.kvorum.node.proto.etcd.Compare compare) {
     return switch (compare.getTarget()) {
       case VERSION -> compare.getVersion();
@@ -169,7 +169,8 @@ final class CommandReader {
     };
   }
 
-  /// Whether a transaction of reads may be answered from local state: each of its ranges says so.
+  /// Whether a read-only transaction can be served from local state: all its ranges are
+  /// serializable.
   static boolean isSerializable(TxnRequest request) {
     return isSerializable(request.getSuccessList()) && isSerializable(request.getFailureList());
   }

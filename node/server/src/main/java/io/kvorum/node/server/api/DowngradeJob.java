@@ -20,23 +20,23 @@ public final class DowngradeJob {
 
   private DowngradeJob() {}
 
-  /// What is to be done about a request.
+  /// How to handle a request.
   public sealed interface Decision {
     record Refused(ApiError error) implements Decision {}
 
-    /// Nothing but to say yes.
+    /// The request succeeds without a change.
     record Granted() implements Decision {}
 
-    /// The change comes first.
+    /// The request succeeds once the change is applied.
     record Change(RecordChange change) implements Decision {}
   }
 
-  /// The version that is gone back to, such as 3.5.0, if there is a job.
+  /// Returns the target version, such as 3.5.0, if a downgrade is in progress.
   public static Optional<String> target(ReadView view) {
     return view.record(RECORD).map(Bytes::toString);
   }
 
-  /// Decides by the state behind the request's own read barrier.
+  /// Decides on a request, given the state after its read barrier.
   ///
   /// @param clusterVersion such as 3.6; empty while there is none
   public static Decision decide(
@@ -74,7 +74,7 @@ public final class DowngradeJob {
         : new Decision.Granted();
   }
 
-  /// Major and minor of a version; empty when it is none.
+  /// Returns major.minor of a version, or the empty string if it is malformed.
   private static String minor(String version) {
     Matcher parts = VERSION.matcher(version);
     return parts.matches()

@@ -39,7 +39,7 @@ public final class KvService extends KVGrpc.KVImplBase {
   private final int maxTxnOperations;
   private final Removals removals;
 
-  /// How to learn that a compaction has removed what it made invisible.
+  /// Reports when a compaction has physically removed the compacted revisions.
   @FunctionalInterface
   public interface Removals {
     void whenFinished(long revision, Runnable done);
@@ -124,7 +124,7 @@ public final class KvService extends KVGrpc.KVImplBase {
                 (ServerCallStreamObserver<RangeStreamResponse>) client));
   }
 
-  /// What is to be read; empty if the client has been refused it.
+  /// Returns the query, or empty if the request was rejected and the client has its error.
   private Optional<RangeQuery> readable(RangeRequest request, StreamObserver<?> client) {
     RangeQuery query;
     try {
@@ -269,7 +269,7 @@ public final class KvService extends KVGrpc.KVImplBase {
         });
   }
 
-  /// A command that was applied.
+  /// A call that responds once its command is applied.
   private abstract static class Writing<T> extends UnaryCall<T> {
     private final long beganNanos = System.nanoTime();
 
@@ -309,8 +309,8 @@ public final class KvService extends KVGrpc.KVImplBase {
     }
   }
 
-  /// On a slow reader. Rights are decided where the transaction is applied; here it is enough that
-  /// strangers cost nothing.
+  /// Runs on a slow reader. Permissions are checked when the transaction is applied. The check here
+  /// only keeps unauthenticated callers from causing work.
   private void proposeIfAffordable(
       Command.Txn txn, ClientIdentity.Credentials credentials, UnaryCall<?> call) {
     if (!call.isOpen()) {

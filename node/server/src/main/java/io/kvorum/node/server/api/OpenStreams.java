@@ -23,10 +23,10 @@ public final class OpenStreams {
     }
   }
 
-  /// Registers a call that has just been opened, on its event loop.
+  /// Registers a new call. Must run on the call's event loop.
   ///
   /// @param end ends the call, on its event loop
-  /// @return to be run when the call has ended
+  /// @return a callback to run when the call ends
   public Runnable register(Consumer<Status> end) {
     EventExecutor current = ThreadExecutorMap.currentExecutor();
     var stream =
@@ -35,14 +35,14 @@ public final class OpenStreams {
             end,
             PreconditionInterceptor.LEADER_REQUIRED.get(Context.current()));
     streams.add(stream);
-    // Read behind the addition: either the end of all sees the call, or this sees the end.
+    // Read after the add: either stop() sees this call, or this call sees the flag.
     if (stopped) {
       stream.end(ApiError.STOPPED);
     }
     return () -> streams.remove(stream);
   }
 
-  /// There has been no leader for too long.
+  /// Ends the calls that require a leader, because there has been none for too long.
   public void endLeaderless() {
     for (Stream stream : List.copyOf(streams)) {
       if (stream.leaderRequired()) {
@@ -51,7 +51,7 @@ public final class OpenStreams {
     }
   }
 
-  /// The member stops: also what is opened from now on ends.
+  /// Ends all calls, including any that are opened later.
   public void stop() {
     stopped = true;
     List.copyOf(streams).forEach(stream -> stream.end(ApiError.STOPPED));

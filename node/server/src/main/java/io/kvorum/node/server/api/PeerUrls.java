@@ -9,22 +9,22 @@ import java.util.regex.Pattern;
 
 /// Parses and validates peer URLs.
 public final class PeerUrls {
-  /// A host is a name, whose letters nobody checks but a name server, or an address.
+  /// The host is a name or an IP address. Names are checked only loosely; the rest is up to DNS.
   private static final Pattern FORM =
       Pattern.compile("(?:https?|unixs?)://([\\w.~-]+|\\[[0-9A-Fa-f:.%]+\\]):(\\d{1,5})");
 
   private static final int MAX_PORT = 65_535;
 
-  /// More than any member listens at; all of them stand in the log, and in every list of members.
+  /// More than any member needs. All URLs are stored in the log and in every member list.
   private static final int MAX_URLS = 100;
 
-  /// RFC 1035, 2.3.4: 255 bytes with their length bytes.
+  /// RFC 1035, 2.3.4: 255 bytes including the length bytes.
   private static final int MAX_HOST_LENGTH = 253;
 
   private PeerUrls() {}
 
-  /// The URLs, trimmed and sorted; empty if there are none or too many, or one is no
-  /// `scheme://host:port`.
+  /// Returns the URLs, trimmed and sorted. Returns empty if there are none or too many, or if one
+  /// is not `scheme://host:port`.
   static Optional<List<String>> parse(List<String> texts) {
     List<String> trimmed = texts.stream().map(String::strip).sorted().toList();
     return trimmed.isEmpty()
@@ -34,7 +34,7 @@ public final class PeerUrls {
         : Optional.of(trimmed);
   }
 
-  /// Those of the URLs that a member can be dialled at. A log may hold others.
+  /// Returns the URLs that can be dialled. An existing log may contain invalid ones.
   public static List<URI> dialable(List<String> texts) {
     return texts.stream().flatMap(text -> dialable(text).stream()).toList();
   }

@@ -15,14 +15,14 @@ import io.kvorum.node.runtime.rpc.Methods;
 /// Rejects a call before its handler runs if a learner does not serve the method, if the client
 /// requires a leader and there is none, or if the client's API version is not UTF-8.
 public final class PreconditionInterceptor implements ServerInterceptor {
-  /// Whether the client of a call wants no service without a leader.
+  /// Whether the client requires a leader for this call.
   static final Context.Key<Boolean> LEADER_REQUIRED =
       Context.keyWithDefault("leader-required", false);
 
   private static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
-  /// Whether the version that a client says it has is UTF-8. Only the bytes tell.
+  /// Whether the client's API version header is valid UTF-8. This needs the raw bytes.
   private static final Metadata.Key<Boolean> VERSION_IS_TEXT =
       InternalMetadata.keyOf(
           "client-api-version",

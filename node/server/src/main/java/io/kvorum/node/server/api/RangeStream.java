@@ -23,26 +23,26 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class RangeStream extends UnaryCall<RangeStreamResponse> {
   private static final int FIRST_KEYS = 10;
 
-  /// What a message should come to: far above its overhead, below every client's limit.
+  /// The target message size: far above the per-message overhead, below every client's limit.
   private static final int MESSAGE_BYTES = 1 << 20;
 
-  /// What a piece may take while it is read, its overhead counted.
+  /// The memory limit for reading one chunk, including overhead.
   private static final long MAX_PIECE_BYTES = 8 << 20;
 
   private final ServerCallStreamObserver<RangeStreamResponse> call;
   private final ClientIdentity caller = ClientIdentity.Credentials.current().caller();
   private final long limit;
 
-  /// Whether nobody reads: the next turn begins when the connection has room.
+  /// Whether reading is paused until the connection has room.
   private final AtomicBoolean idle = new AtomicBoolean();
 
-  /// What is still to be read. Belongs, like the fields below, to the turn that is under way.
+  /// The remaining range. Like the fields below, it is accessed only by the active read.
   private RangeQuery rest;
 
   private int keys = FIRST_KEYS;
   private long sent;
 
-  /// The count and the store's revision at the first piece.
+  /// The count and the store's revision at the first chunk.
   private long total = -1;
 
   private long told;
@@ -55,7 +55,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
     this.limit = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
   }
 
-  /// The reason not to answer a request piece by piece; empty if there is none.
+  /// Returns why a request cannot be streamed, or the empty string if it can.
   static String refusal(RangeRequest request) {
     boolean byKey = request.getSortTarget() == RangeRequest.SortTarget.KEY;
     if (!byKey || request.getSortOrder() == RangeRequest.SortOrder.DESCEND) {
@@ -101,13 +101,13 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
     }
   }
 
-  /// Sends pieces while there is room for them.
+  /// Sends chunks while the connection has room.
   private void read() {
     boolean more = true;
     while (more && !call.isCancelled()) {
       if (!call.isReady()) {
         idle.set(true);
-        // Room may have come between the two lines above, and then nobody will tell again.
+        // The call may have become ready before idle was set. No callback would follow then.
         if (!call.isReady() || !idle.compareAndSet(true, false)) {
           return;
         }
@@ -116,7 +116,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
     }
   }
 
-  /// Sends the next piece; false if it was the last one.
+  /// Sends the next chunk. Returns false if it was the last one.
   private boolean sendPiece() {
     try (ReadView view = backend.retainView()) {
       ApiError refusal =
@@ -137,7 +137,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
     }
   }
 
-  /// Reads fewer keys than meant when they are larger than those before; a single key always.
+  /// Reads the next chunk, with fewer keys if it would be too large. A single key is always read.
   private Outcome piece(ReadView view, RangeQuery query) {
     while (true) {
       RangeQuery page = query.withLimit(Math.min(keys, limit - sent));

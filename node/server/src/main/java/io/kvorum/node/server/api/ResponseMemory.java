@@ -15,7 +15,7 @@ public final class ResponseMemory {
   private static final long FREE_BYTES = 64 << 10;
   private static final int FREE_REQUEST_BYTES = 4 << 10;
 
-  /// A share grows by at least so much, so that a long answer rarely asks.
+  /// The minimum growth of a share, so that a large response rarely takes the shared lock.
   private static final long STEP_BYTES = 1 << 20;
 
   private static final long MAX_BYTES = 512 << 20;
@@ -29,22 +29,22 @@ public final class ResponseMemory {
     this.capacity = capacity;
   }
 
-  /// A quarter of the heap: an answer is on it once while it is read, and once more, outside of it,
-  /// while it is sent. On large machines less: reading much more than this holds up the others,
-  /// only to be refused by most clients, or here.
+  /// Returns a budget of a quarter of the heap. A response is on the heap while it is read, and
+  /// also in direct memory while it is sent. The budget is capped on large machines: a larger read
+  /// delays other calls, and most clients would reject its response.
   public static ResponseMemory ofHeap() {
     return new ResponseMemory(Math.min(MAX_BYTES, Runtime.getRuntime().maxMemory() / 4));
   }
 
-  /// A share for one answer.
+  /// Returns a share for one response.
   public Share share() {
     return new Share();
   }
 
-  /// Offers a read to a queue. It keeps its request until it has run, also if its client is gone
-  /// before, so a long request takes room here.
+  /// Offers a read to a queue. A queued read holds its request until it runs, even if the client
+  /// disconnects, so a large request is charged to this budget.
   ///
-  /// @return false if there is no room, here or in the queue
+  /// @return false if the budget or the queue is full
   boolean offer(Predicate<Runnable> queue, int requestBytes, Runnable read) {
     if (requestBytes <= FREE_REQUEST_BYTES) {
       return queue.test(read);
@@ -63,7 +63,7 @@ public final class ResponseMemory {
     return queued;
   }
 
-  /// What all answers take now.
+  /// Returns the bytes currently charged.
   public synchronized long taken() {
     return taken;
   }
@@ -81,9 +81,9 @@ public final class ResponseMemory {
     Invariant.check(taken >= 0, "room is given back once", taken);
   }
 
-  /// What one answer takes. It is read on one thread and may end on another.
+  /// The memory charged to one response. It may be closed on a different thread than it is read on.
   public final class Share implements ResponseBudget, AutoCloseable {
-    /// Bytes that the answer has by now.
+    /// The size of the response so far.
     private long needed;
 
     private long granted;
@@ -109,7 +109,7 @@ public final class ResponseMemory {
       return true;
     }
 
-    /// Why there was no room.
+    /// Returns the error for a response that did not fit.
     public synchronized ApiError refusal() {
       return needed - FREE_BYTES > capacity
           ? ApiError.ANSWER_TOO_LARGE

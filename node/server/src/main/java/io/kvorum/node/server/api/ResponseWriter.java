@@ -85,7 +85,7 @@ public final class ResponseWriter {
     return response.build();
   }
 
-  /// Inner responses have a header with nothing but the revision.
+  /// The header of an inner response has only the revision.
   private static ResponseOp operation(Outcome.OperationSuccess inner) {
     ResponseHeader header = ResponseHeader.newBuilder().setRevision(inner.revision()).build();
     var response = ResponseOp.newBuilder();

@@ -19,7 +19,7 @@ public abstract class UnaryCall<T> extends PendingCall {
     this.client = client;
   }
 
-  /// The response to an answer that is no refusal; or the call ends otherwise, by [#fail].
+  /// Handles a successful answer. It responds, or ends the call with [#fail].
   protected abstract void succeeded(Answer answer);
 
   @Override
@@ -44,7 +44,7 @@ public abstract class UnaryCall<T> extends PendingCall {
     answered(answer);
   }
 
-  /// What counts that the replica refused this call.
+  /// The counter to increment when the replica rejects this call.
   protected LongAdder refusals() {
     return backend.counters().proposalsFailed;
   }
@@ -62,7 +62,7 @@ public abstract class UnaryCall<T> extends PendingCall {
     }
   }
 
-  /// Whether the client still waits. One that went away gets nothing, and is no error.
+  /// Whether the client is still waiting. A cancelled call gets no response and is not an error.
   public boolean isOpen() {
     return !(client instanceof ServerCallStreamObserver<T> call && call.isCancelled());
   }

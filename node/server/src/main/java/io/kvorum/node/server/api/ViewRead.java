@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// A small read is served on the call's event loop. One that may scan many rows goes to the slow
 /// readers.
 public abstract class ViewRead<T> extends UnaryCall<T> {
-  /// A read that waits so long for its turn is a slow one, as etcd counts.
+  /// A read that waits longer than this counts as slow, as in etcd.
   private static final long SLOW_READ_NANOS = 500_000_000;
 
   /// A read of more rows than this leaves the event loop: about 100 µs of scanning and writing.
@@ -28,7 +28,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   private final ResponseMemory.Share memory;
   private final boolean toldOfItsEnd;
 
-  /// When it was asked for.
+  /// When the request arrived.
   final long beganNanos = System.nanoTime();
 
   protected ViewRead(Backend backend, StreamObserver<T> client) {
@@ -36,7 +36,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     memory = backend.answerMemory().share();
     toldOfItsEnd = client instanceof ServerCallStreamObserver<T>;
     if (client instanceof ServerCallStreamObserver<T> call) {
-      // The one when the answer has been written, the other when its client is gone.
+      // The first runs when the response is written, the second when the client cancels.
       call.setOnCloseHandler(memory::close);
       call.setOnCancelHandler(memory::close);
     }
@@ -46,15 +46,15 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
             : ClientIdentity.Known.NOBODY;
   }
 
-  /// The memory of the request, if it can be long.
+  /// The size of the request, if it can be large.
   protected int requestBytes() {
     return 0;
   }
 
-  /// About so many rows are looked at.
+  /// An estimate of the number of rows scanned.
   protected abstract long maxRows(ReadView view);
 
-  /// What stands against the read under the accounts of the very state that is read.
+  /// Checks permissions against the same view that is read. Returns null if the read is allowed.
   protected abstract @Nullable AuthRefusal refusal(Access access, ReadView view);
 
   protected abstract Outcome read(ReadView view, ResponseBudget room);
@@ -63,7 +63,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
 
   /// Reads as soon as the state is fresh enough.
   ///
-  /// @param serializable whether the state that this member has now will do
+  /// @param serializable whether the current local state is sufficient
   public void start(boolean serializable) {
     if (serializable || backend.readsAlone()) {
       serve();

@@ -33,7 +33,7 @@ final class AuthInterceptor implements ServerInterceptor {
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
-  /// On calls of the JSON gateway, whose certificate is not the user's.
+  /// Marks calls from the JSON gateway. For these, a certificate does not identify the user.
   private static final Metadata.Key<String> GATEWAY =
       Metadata.Key.of("grpcgateway-accept", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -63,7 +63,7 @@ final class AuthInterceptor implements ServerInterceptor {
     ClientIdentity.Credentials credentials =
         token.isEmpty() ? certified(call, headers) : () -> caller(token);
     if (!enabled) {
-      // A stream may still be there when auth is enabled, and is its caller's then.
+      // A stream may still be open when auth is enabled, and then needs its caller's identity.
       return known(call, headers, next, credentials);
     }
     if (token.isEmpty()) {
@@ -156,10 +156,10 @@ final class AuthInterceptor implements ServerInterceptor {
     return listener;
   }
 
-  /// Stands in for the listener of a call that has not gone on yet, and keeps what comes before the
-  /// real one is there: its handler asks for the request while it is still being made.
+  /// A placeholder listener for a waiting call. It buffers events until the real listener exists,
+  /// because the handler asks for the request while its listener is still being created.
   private static final class Deferred<Q> extends ServerCall.Listener<Q> {
-    /// At most the request, its end, and the end of the call.
+    /// At most three events: the request, the half-close and the end of the call.
     private final ArrayDeque<Consumer<ServerCall.Listener<Q>>> early = new ArrayDeque<>();
 
     private ServerCall.@Nullable Listener<Q> listener;

@@ -70,7 +70,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
 
   // ---- Changes
 
-  /// A change whose answer is its header.
+  /// Returns a call for a change whose response is only a header.
   private <T> UnaryCall<T> change(StreamObserver<T> client, Function<ResponseHeader, T> response) {
     return new UnaryCall<>(backend, client) {
       @Override
@@ -124,8 +124,8 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         hash -> new AuthCommand.ChangePassword(request.getName(), hash));
   }
 
-  /// Proposes a command with a password's hash. Who may not give it is refused before the work of
-  /// hashing is done.
+  /// Proposes a command with a password's hash. Unauthorized callers are rejected before the
+  /// expensive hashing.
   private void hashed(String password, UnaryCall<?> call, Function<String, AuthCommand> command) {
     ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
     ApiError refusal = credentials.caller().refusal(backend.accounts(), Access::root);
@@ -323,7 +323,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         .start();
   }
 
-  // ---- Signing in
+  // ---- Login
 
   @Override
   public void authenticate(

@@ -22,8 +22,8 @@ public final class Authentication implements AutoCloseable {
   private final StateWaiters entries;
   private final ServerInterceptor interceptor;
 
-  /// @param timeoutMillis how long a call waits for its token to become known here
-  /// @param appliedIndex of the state that the member starts with
+  /// @param timeoutMillis how long a call waits for this member to apply its token
+  /// @param appliedIndex the applied index at start
   public Authentication(
       Backend backend, AuthSettings settings, long timeoutMillis, long appliedIndex) {
     this.backend = backend;
@@ -42,12 +42,12 @@ public final class Authentication implements AutoCloseable {
     interceptor = new AuthInterceptor(backend, tokens, settings.certificateNames(), entries);
   }
 
-  /// What every call passes.
+  /// The interceptor for all calls.
   public ServerInterceptor interceptor() {
     return interceptor;
   }
 
-  /// In this order: a call that waited for its token finds it.
+  /// The order matters: a token must be stored before the calls that wait for it resume.
   public List<StateObserver> observers() {
     return List.of(simple, entries);
   }
@@ -57,7 +57,7 @@ public final class Authentication implements AutoCloseable {
     return () -> ServerInterceptors.intercept(service, new CallOrigin());
   }
 
-  /// To be called every second or so.
+  /// Drops expired tokens and times out waiting calls. Call it about once a second.
   public void sweep() {
     simple.sweep();
     entries.sweep();

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class CallOrigin implements ServerInterceptor {
   private static final Context.Key<SocketAddress> KEY = Context.key("origin");
 
-  /// Null when the connection was gone before anybody asked.
+  /// Returns the caller's address, or null if the connection was already closed.
   static @Nullable SocketAddress current() {
     return KEY.get();
   }

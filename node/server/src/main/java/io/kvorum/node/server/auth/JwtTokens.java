@@ -14,11 +14,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.function.LongSupplier;
 
-/// JSON web tokens (RFC 7519) with the claims `username`, `revision` and `exp`. They prove
-/// themselves: members only share the keys. One ends with its user's password and when auth is
-/// disabled, as every token.
+/// JSON web tokens (RFC 7519) with the claims `username`, `revision` and `exp`. They are
+/// self-contained: members share only the keys. Like all tokens, they become invalid when the
+/// user's password changes or auth is disabled.
 ///
-/// The algorithm is the configured one; what a token's own header says must be the same.
+/// The algorithm in a token's header must match the configured one.
 final class JwtTokens implements TokenProvider {
   private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
   private static final Base64.Decoder DECODER = Base64.getUrlDecoder();
@@ -107,7 +107,7 @@ final class JwtTokens implements TokenProvider {
         : "";
   }
 
-  /// @throws IllegalArgumentException when it is there and no number
+  /// @throws IllegalArgumentException if the claim is present but not a number
   private static long number(JsonObject object, String name, long whenMissing) {
     JsonElement value = object.get(name);
     if (value == null) {

@@ -42,15 +42,15 @@ final class Logins {
     new Attempt(request, client, CallOrigin.current(), 1).start();
   }
 
-  /// One attempt: the accounts are read fresh, the password is compared, and the log takes the
-  /// token if the accounts are still the same.
+  /// One attempt: read the accounts linearizably, check the password, and propose the token. The
+  /// proposal succeeds only if the accounts have not changed.
   private final class Attempt extends UnaryCall<AuthenticateResponse> {
     private final AuthenticateRequest request;
     private final StreamObserver<AuthenticateResponse> client;
     private final @Nullable SocketAddress remote;
     private final int attempt;
 
-    /// @param remote the address it came from
+    /// @param remote the client's address
     Attempt(
         AuthenticateRequest request,
         StreamObserver<AuthenticateResponse> client,
@@ -99,7 +99,7 @@ final class Logins {
       }
     }
 
-    /// @param cause for the log: strangers are not told whether there is such a user
+    /// @param cause only for the log, so that clients cannot learn whether a user exists
     private void reject(ApiError error, String cause) {
       RefusalLog.LOGINS.note(remote, cause + ", user " + request.getName());
       fail(error);

@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
 /// threads behind a bounded queue. Authenticated callers do not wait behind logins, and connections
 /// take turns.
 final class Passwords implements AutoCloseable {
-  /// What bcrypt takes of a password.
+  /// The maximum password length that bcrypt uses.
   static final int MAX_BYTES = 72;
 
-  /// Half the cores: signing in never takes all of the machine.
+  /// Half the cores, so that logins cannot saturate the machine.
   private static final int COMPARING = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
 
-  /// Passwords change at the pace of people.
+  /// Password changes are rare, so one thread is enough.
   private static final int HASHING = 1;
 
   /// About a minute's work.
@@ -34,7 +34,7 @@ final class Passwords implements AutoCloseable {
   private final int cost;
   private final BCrypt.Hasher hasher;
 
-  /// Accepts what etcd of any version has written; cuts what is too long, as etcd does.
+  /// Accepts hashes from any etcd version, and truncates long passwords as etcd does.
   private final BCrypt.Verifyer verifier =
       BCrypt.verifyer(
           BCrypt.Version.VERSION_2A, LongPasswordStrategies.truncate(BCrypt.Version.VERSION_2A));
@@ -42,8 +42,7 @@ final class Passwords implements AutoCloseable {
   private final ThreadPoolExecutor comparing = threads("passwords-", COMPARING);
   private final ThreadPoolExecutor hashing = threads("new-passwords-", HASHING);
 
-  /// The hash of no password, compared with when there is no such user: so that the time an answer
-  /// takes does not tell who exists.
+  /// A dummy hash for unknown users, so that the response time does not reveal which users exist.
   private final String nobodysHash;
 
   private long offered;
@@ -72,9 +71,9 @@ final class Passwords implements AutoCloseable {
     return threads;
   }
 
-  /// What is done for a caller who may leave before its turn.
+  /// A queued task, whose caller may cancel before it runs.
   ///
-  /// @param round in each round a connection has one turn
+  /// @param round each connection gets one turn per round
   private record Work(
       @Nullable SocketAddress origin,
       long round,
@@ -98,19 +97,19 @@ final class Passwords implements AutoCloseable {
     }
   }
 
-  /// Runs work that calls `matches`, if it is still wanted then.
+  /// Queues a task that calls `matches`. It is skipped if it is no longer wanted.
   ///
-  /// @return false if too much waits
+  /// @return false if the queue is full
   boolean offerComparison(@Nullable SocketAddress origin, BooleanSupplier wanted, Runnable task) {
     return offer(comparing, origin, wanted, task);
   }
 
-  /// As `offerComparison`, for work that calls `hash`.
+  /// Like `offerComparison`, for a task that calls `hash`.
   boolean offerHashing(BooleanSupplier wanted, Runnable task) {
     return offer(hashing, null, wanted, task);
   }
 
-  /// A connection leaves as many places free as it has taken.
+  /// For fairness, a connection must leave as many queue slots free as it occupies.
   private synchronized boolean offer(
       ThreadPoolExecutor threads,
       @Nullable SocketAddress origin,

@@ -32,7 +32,7 @@ final class SimpleTokens implements TokenProvider, StateObserver {
   private final SecureRandom random = new SecureRandom();
   private final Map<Bytes, Given> given = new ConcurrentHashMap<>();
 
-  /// A token that was given out.
+  /// An issued token.
   private static final class Given {
     private final String user;
     private final long authRevision;
@@ -47,7 +47,8 @@ final class SimpleTokens implements TokenProvider, StateObserver {
     }
   }
 
-  /// The tokens of every entry up to here are known. Callers hear of an entry a moment earlier.
+  /// The tokens of all entries up to this index are stored. Clients get their response slightly
+  /// earlier.
   private volatile long heardIndex;
 
   SimpleTokens(Duration ttl, LongSupplier nanoTime, long appliedIndex) {
@@ -101,7 +102,7 @@ final class SimpleTokens implements TokenProvider, StateObserver {
     } catch (NumberFormatException notANumber) {
       return BAD;
     }
-    // Read before the table: a token of an entry up to here is in it, or is none.
+    // Read before the map: a token up to this index is either in the map or invalid.
     long heard = heardIndex;
     Given known = given.get(digest(token.substring(0, LETTERS)));
     if (known == null) {
@@ -136,13 +137,13 @@ final class SimpleTokens implements TokenProvider, StateObserver {
     }
   }
 
-  /// Users who were known elsewhere sign in again.
+  /// Snapshots have no tokens, so users whose login this member missed must log in again.
   @Override
   public void restored(ReadView view) {
     heardIndex = view.appliedIndex();
   }
 
-  /// Forgets what has expired.
+  /// Drops expired tokens.
   void sweep() {
     long now = nanoTime.getAsLong();
     given.values().removeIf(token -> now - token.expiresNanos >= 0);

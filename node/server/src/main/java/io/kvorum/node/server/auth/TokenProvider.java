@@ -8,30 +8,31 @@ import io.kvorum.node.core.kv.model.Outcome;
 /// Issues and resolves the tokens that users send instead of their password.
 interface TokenProvider {
 
-  /// A token in the making. Its digest goes through the log, so that every member knows it.
+  /// A token that is not yet issued. Its digest goes through the log, so that every member knows
+  /// it.
   interface Draft {
-    /// Empty when tokens prove themselves.
+    /// Empty for self-contained tokens.
     Bytes digest();
 
-    /// The token, once the log has taken it.
+    /// Returns the token, once its entry is applied.
     String finish(Outcome.Authenticated authenticated);
   }
 
-  /// What a token comes to.
+  /// The result of checking a token.
   sealed interface Resolution {
     record Good(Identity identity) implements Resolution {}
 
     record Bad() implements Resolution {}
 
-    /// Only when the entry at the index is applied can anybody know.
+    /// The token cannot be checked until the entry at this index is applied.
     record Later(long index) implements Resolution {}
   }
 
   Resolution BAD = new Resolution.Bad();
 
-  /// Begins a token.
+  /// Starts a new token.
   ///
-  /// @throws UnsupportedOperationException if this member only checks tokens
+  /// @throws UnsupportedOperationException if this member can only verify tokens
   Draft draft();
 
   Resolution resolve(String token, Accounts accounts);

@@ -18,43 +18,43 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Sends backups to clients: the state of one moment as the file that etcd would send, with its
-/// SHA-256 behind it.
+/// Streams backups to clients: a point-in-time state in etcd's file format, followed by its
+/// SHA-256.
 ///
-/// The file is never on this member's disk: it is laid out and written from one view, which pins
-/// that moment in the store while writes go on. Each stream has a thread of its own that waits for
-/// its reader, and holds a page and the changes in hand: some megabytes.
+/// The file is never written to this member's disk. It is generated from one view, which pins that
+/// state while writes continue. Each stream has its own thread, which waits for the client, and
+/// uses a few megabytes of memory.
 public final class Backups {
   private static final Logger LOG = LoggerFactory.getLogger(Backups.class);
 
-  /// Each occupies a core, and keeps what is overwritten meanwhile from being dropped.
+  /// Each stream occupies a core and keeps the store from dropping overwritten data.
   private static final int MAX_STREAMS = 4;
 
-  /// A message is sent once it has so much: some thousand of them take a second of a JVM that has
-  /// not sent such ones before, and hundreds do not.
+  /// A message is sent once it reaches this size. On a cold JVM, thousands of small messages take a
+  /// second; hundreds of large ones do not.
   private static final int MESSAGE_BYTES = 256 << 10;
 
-  /// No message is longer: clients take four mebibytes.
+  /// The maximum message size. Clients accept 4 MiB.
   private static final int MAX_MESSAGE_BYTES = 1 << 20;
 
-  /// Messages wait for the connection up to so much, so that the thread that makes them and the
-  /// event loop need not wake each other for each.
+  /// Bytes that may queue for the connection, so that the backup thread and the event loop do not
+  /// wake each other for every message.
   private static final int QUEUED_BYTES = 256 << 10;
 
-  /// A reader that takes nothing for so long has gone.
+  /// A client that reads nothing for this long is considered gone.
   private static final long STALL_MILLIS = 300_000;
 
   private final String apiVersion;
   private final DurationHistogram timings;
   private final Semaphore free = new Semaphore(MAX_STREAMS);
 
-  /// @param timings of backups that were sent to their end
+  /// @param timings records the duration of completed backups
   public Backups(String apiVersion, DurationHistogram timings) {
     this.apiVersion = apiVersion;
     this.timings = timings;
   }
 
-  /// Streams the state of a view, which is closed when the stream ends, however it does.
+  /// Streams the state of a view. The view is always closed when the stream ends.
   public void send(ReadView view, ServerCallStreamObserver<SnapshotResponse> call) {
     if (!free.tryAcquire()) {
       view.close();
@@ -99,7 +99,7 @@ public final class Backups {
     }
   }
 
-  /// Nobody wants the rest.
+  /// The client has cancelled or stalled.
   private static final class ReaderGoneException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -108,7 +108,7 @@ public final class Backups {
     }
   }
 
-  /// Cuts the file into messages, at the pace of the reader.
+  /// Splits the file into messages, at the client's pace.
   private final class Stream {
     private final ServerCallStreamObserver<SnapshotResponse> call;
     private final Semaphore wakeUp;
@@ -122,7 +122,7 @@ public final class Backups {
       remaining = sizeBytes;
     }
 
-    /// What is still to be sent is not copied: the arrays are this one's now.
+    /// Takes ownership of the array, which is sent without a copy.
     void accept(byte[] bytes, int length) {
       hash.update(bytes, 0, length);
       for (int from = 0; from < length; from += MAX_MESSAGE_BYTES / 2) {

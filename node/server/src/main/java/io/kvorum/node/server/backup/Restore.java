@@ -26,21 +26,22 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Turns a backup into the data directory of a member of a new cluster: keys, their history,
-/// leases, users and roles as they were; members, ids and log anew. Alarms are left behind: they
-/// name members that are no more.
+/// Restores a backup into the data directory of a member of a new cluster. Keys, history, leases,
+/// users and roles are kept. Members, ids and the log are new. Alarms are dropped, because they
+/// refer to the old members.
 ///
-/// The identity is written last. What an interrupted restore leaves is refused by a start.
+/// The identity is written last, so a member refuses to start from an interrupted restore.
 public final class Restore {
 
   private final Options options;
   private final RestoredMember member;
 
-  /// What the flags ask for.
+  /// The restore's flags.
   ///
-  /// @param bumpRevision how many revisions to skip, so that no client has seen what follows
-  /// @param markCompacted whether everything before is then compacted, which ends old watches
-  /// @param leaseGraceSeconds how long no lease ends, whatever is left of it
+  /// @param bumpRevision how many revisions to skip, so that new ones are above any that clients
+  ///   saw
+  /// @param markCompacted whether to compact all earlier revisions, which cancels old watches
+  /// @param leaseGraceSeconds how long no lease expires, regardless of its remaining TTL
   public record Options(
       Path backup,
       Path dataDirectory,

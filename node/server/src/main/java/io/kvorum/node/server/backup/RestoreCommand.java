@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// `kvorum node restore-snapshot`: what `kvorum ctl snapshot restore` becomes, since only this
+/// `kvorum node restore-snapshot`, which `kvorum ctl snapshot restore` delegates to. Only this
 /// program writes data directories.
 public final class RestoreCommand {
 
@@ -20,7 +20,7 @@ public final class RestoreCommand {
   private static final String DEFAULT_NAME = "default";
   private static final String DEFAULT_URL = "http://localhost:2380";
 
-  /// The flags and their defaults; those of `kvorum ctl snapshot restore`.
+  /// The flags and their defaults, the same as for `kvorum ctl snapshot restore`.
   private static final Map<String, String> DEFAULTS =
       Map.of(
           "name", DEFAULT_NAME,
@@ -60,9 +60,9 @@ public final class RestoreCommand {
     flags.put(name, equals < 0 ? "true" : text.substring(equals + 1));
   }
 
-  /// Restores, or says in one line why not.
+  /// Restores the backup, or prints a one-line error.
   ///
-  /// @param arguments those behind the command's name
+  /// @param arguments the arguments after the command's name
   public static ExitCode run(List<String> arguments) {
     try {
       var command = new RestoreCommand(arguments);

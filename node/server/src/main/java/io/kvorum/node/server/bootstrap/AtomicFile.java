@@ -9,13 +9,13 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
-/// Small files that are there whole or not at all, also after a power loss.
+/// Writes small files atomically, even across a power loss.
 final class AtomicFile {
 
   private AtomicFile() {}
 
-  /// Replaces the file: its new content is on disk before its name points to it, and the name is on
-  /// disk when this returns.
+  /// Replaces the file. The content is synced before the rename, and the rename before this
+  /// returns.
   static void write(Path file, String content) throws IOException {
     Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
     try (FileChannel channel =
@@ -34,7 +34,7 @@ final class AtomicFile {
     syncDirectory(parent(file));
   }
 
-  /// Makes the names in a directory durable.
+  /// Syncs a directory, which makes its entries durable.
   static void syncDirectory(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);

@@ -20,12 +20,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Decides who the member is and how it comes to its first log entry.
+/// Decides the member's identity and how it gets its first log entry.
 ///
-/// A directory that belongs to a cluster decides alone: the `initial-` flags are not even read.
-/// Without one, `new` forms the cluster that the flags describe, unless a running peer says that
-/// this member was there before: its votes and acknowledgements are lost with its data, so it must
-/// not come back under the same id. `existing` joins what a running peer describes.
+/// If the data directory belongs to a cluster, the `initial-` flags are ignored. Otherwise
+/// `existing` joins the cluster that a running peer describes, and `new` forms the cluster in the
+/// flags. `new` fails if a running peer says that this member ran before: its votes and
+/// acknowledgements were lost with its data, so it must not return under the same id.
 public final class Bootstrap {
 
   private final NodeConfig config;
@@ -60,19 +60,19 @@ public final class Bootstrap {
         Bootstrap::find);
   }
 
-  /// The other members, before this one runs.
+  /// Access to the other members before this one runs.
   public interface Peers {
-    /// From now on whoever asks this member hears that it founds this cluster and has no data.
+    /// Starts telling callers that this member is bootstrapping this cluster and has no data.
     void tellFounding(long clusterId);
 
-    /// Asks a member who the cluster is, by each of its URLs once.
+    /// Asks a member to describe the cluster, trying each of its URLs once.
     Answer ask(List<URI> peerUrls, long deadlineMillis);
   }
 
   /// Finds the other members of a new cluster.
   @FunctionalInterface
   interface Finder {
-    /// All of them and this one, as in `--initial-cluster`.
+    /// Returns all members, including this one, in the format of `--initial-cluster`.
     String find(DiscoveryConfig discovery, DiscoveredMember self);
   }
 
@@ -90,7 +90,7 @@ public final class Bootstrap {
     }
   }
 
-  /// Who the member is, and how it starts.
+  /// The member's identity, and how it starts.
   public record Decision(MemberConfig.Identity identity, Founding founding) {}
 
   /// Decides, and records the identity before anything else is written.
@@ -147,7 +147,7 @@ public final class Bootstrap {
     }
   }
 
-  /// A first start that did not get to its end, and of which nobody has heard, is done again.
+  /// Repeats a first start that was interrupted before any peer heard from this member.
   private Decision restart(MemberConfig.Identity identity) {
     Decision again = start();
     if (again.identity().clusterId() != identity.clusterId()
@@ -168,8 +168,8 @@ public final class Bootstrap {
     return again;
   }
 
-  /// A member that died between its first words and its first client goes on. Whom it may have to
-  /// dial first, the flags and the peers still know.
+  /// Resumes a member that crashed after it opened its log but before it served clients. The flags
+  /// and the peers provide the members to dial first.
   private Decision reopen(MemberConfig.Identity identity) {
     InitialCluster cluster = initialCluster();
     if (!config.cluster().joining()) {
@@ -277,8 +277,8 @@ public final class Bootstrap {
     return joined(cluster, found.known());
   }
 
-  /// Joins what one of the answers describes. A peer that lags may not list this member yet; one
-  /// that knows it as started is enough to stop it.
+  /// Joins the cluster that one of the answers describes. A lagging peer may not list this member
+  /// yet. If any peer lists it as started, the join fails.
   private Decision joined(InitialCluster cluster, List<Answer.Known> answers) {
     var decisions = new ArrayList<Decision>();
     var failures = new ArrayList<StartFailure>();
@@ -309,8 +309,8 @@ public final class Bootstrap {
         new Founding.Join(view.members()));
   }
 
-  /// Who had this member's URLs and ran was this member. It is told so whatever else is wrong: the
-  /// flags may be those it once joined with, when the cluster had other members.
+  /// Fails if a started member has one of this member's URLs: this member has lost its data. This
+  /// error takes precedence, because the flags may date from a time with other members.
   private void requireNoEarlierLife(InitialCluster cluster, DescribedCluster view) {
     List<String> own = cluster.urls(config.name()).stream().map(Url::text).toList();
     for (NamedMember member : view.members()) {
@@ -320,7 +320,7 @@ public final class Bootstrap {
     }
   }
 
-  /// This member in the live list. Every live member must be named in the flags, by its URLs.
+  /// Finds this member in the live list. The flags must list the URLs of every live member.
   private NamedMember matched(InitialCluster cluster, DescribedCluster view) {
     if (view.members().size() != cluster.members().size()) {
       throw configuration(
@@ -353,7 +353,7 @@ public final class Bootstrap {
     return self;
   }
 
-  /// What to do about lists of different lengths.
+  /// Returns advice for member lists of different lengths.
   private String advice(InitialCluster cluster, DescribedCluster view) {
     var live = view.members().stream().flatMap(member -> member.peerUrls().stream()).toList();
     if (cluster.urls(config.name()).stream().map(Url::text).noneMatch(live::contains)) {

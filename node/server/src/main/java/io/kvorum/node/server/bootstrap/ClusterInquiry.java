@@ -15,15 +15,15 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Asks the other members of an initial cluster who the cluster is: all at once, each again and
-/// again, until enough is known.
+/// Asks the other members of an initial cluster to describe it, in parallel and with retries, until
+/// enough is known.
 ///
-/// Silence proves nothing: it may be that of a slow machine that knows this member. So silent
-/// members are waited for, but not long once the others agree: when somebody knows the cluster, or
-/// when a majority is only about to found it, those who have not answered get a moment to object.
+/// A missing answer proves nothing: a slow machine may still know this member. So the inquiry waits
+/// for silent members. The wait is cut short once a peer knows the cluster or a majority is about
+/// to bootstrap it.
 final class ClusterInquiry {
-  /// How long a first attempt may take, and a later one at most: a connection that leads nowhere is
-  /// given up soon, and a slow machine gets its time all the same. The first attempt also loads
+  /// The timeouts of the first attempt and, at most, of later ones. They grow, so that a dead
+  /// connection is dropped early but a slow machine still gets time. The first attempt also loads
   /// gRPC and TLS, which takes up to a second.
   private static final long FIRST_ATTEMPT_MILLIS = 1_500;
 
@@ -39,29 +39,29 @@ final class ClusterInquiry {
   private final Map<String, Answer> latest = new TreeMap<>();
   private volatile boolean over;
 
-  /// How long others are waited for.
+  /// How long to wait for other members.
   ///
-  /// @param silence as long as nothing is known
+  /// @param silence while nothing is known
   /// @param objections once the others agree
   record Timeouts(Duration silence, Duration objections) {
-    /// Longer than a slow machine takes for its first call, and than one that lives takes for any.
+    /// Longer than a slow machine's first call, and than any later call to a live member.
     static final Timeouts USUAL = new Timeouts(Duration.ofSeconds(10), Duration.ofSeconds(2));
   }
 
   /// What the answers are for.
   sealed interface Purpose {
-    /// To found this cluster, unless it exists.
+    /// To bootstrap this cluster, unless it exists.
     record Found(long clusterId) implements Purpose {}
 
-    /// To find the cluster, which exists.
+    /// To find an existing cluster.
     record Find() implements Purpose {}
   }
 
   private record Reply(String name, Answer answer) {}
 
-  /// What the other members said.
+  /// The answers of the other members.
   ///
-  /// @param attempts what was tried in vain
+  /// @param attempts the failed attempts
   record Findings(List<Answer.Known> known, List<String> attempts) {}
 
   ClusterInquiry(Bootstrap.Peers peers, InitialCluster cluster, String self, Purpose purpose) {
@@ -111,13 +111,13 @@ final class ClusterInquiry {
       if (doOthersAgree()) {
         limit = Math.min(limit, System.nanoTime() - begun + timeouts.objections().toNanos());
       } else if (latest.size() == others.size()) {
-        // Not before everybody was asked once, however short the timeout is.
+        // Ask every member at least once, however short the timeout is.
         limit = timeouts.silence().toNanos();
       }
     }
   }
 
-  /// Whether there is no use in asking anybody again.
+  /// Whether all answers are final, so that asking again is useless.
   private boolean hasEverybodySpoken() {
     boolean founds = purpose instanceof Purpose.Found;
     return latest.size() == others.size()

@@ -19,17 +19,17 @@ import java.util.stream.Stream;
 /// `node/README.md`.
 ///
 /// ```
-/// <data-dir>/member/LOCK       held by the living process, holds its id
+/// <data-dir>/member/LOCK       locked by the running process, holds its id
 /// <data-dir>/member/FORMAT     version of this layout and of the files in it
 /// <data-dir>/member/IDENTITY   cluster id, member id, stage
-/// <data-dir>/member/REMOVED    only there once the member was removed from its cluster
+/// <data-dir>/member/REMOVED    exists once the member was removed from its cluster
 /// <data-dir>/member/log/       segments (or --wal-dir)
 /// <data-dir>/member/state/     RocksDB
-/// <data-dir>/member/received/  parts of a snapshot on its way in
+/// <data-dir>/member/received/  files of an incoming snapshot
 /// ```
 public final class DataDirectory implements AutoCloseable {
 
-  /// The layout this program writes and the newest it reads.
+  /// The layout version that this program writes, and the newest it reads.
   static final int FORMAT = 1;
 
   private static final Set<PosixFilePermission> PRIVATE =
@@ -44,7 +44,7 @@ public final class DataDirectory implements AutoCloseable {
     this.folders = folders;
   }
 
-  /// Creates what is missing, locks it, and refuses what is not ours to use.
+  /// Creates missing directories and locks them. Fails if this member cannot use them.
   public static DataDirectory open(Path dataDirectory, Path logDirectory) {
     Path member = dataDirectory.resolve("member");
     try {
@@ -76,26 +76,26 @@ public final class DataDirectory implements AutoCloseable {
     return folders;
   }
 
-  /// Whose data this is; empty when it is nobody's yet.
+  /// Returns the identity that owns this data, or empty for a new directory.
   public Optional<Identity> identity() {
     return stored().map(id -> new Identity(id.clusterId(), id.memberId()));
   }
 
-  /// A cluster's and a member's id.
+  /// A cluster id and a member id.
   public record Identity(long clusterId, long memberId) {}
 
-  /// Records that log and state are there, before anybody hears of the member: from now on a
-  /// missing log is a loss.
+  /// Records that the log and state exist, before any peer hears from the member. From now on a
+  /// missing log means data loss.
   public void recordOpened() {
     record(StoredIdentity.Stage.OPENED);
   }
 
-  /// Records that the member is part of its cluster: from now on the flags are not asked.
+  /// Records that the member has joined its cluster. From now on the `initial-` flags are ignored.
   public void recordFormed() {
     record(StoredIdentity.Stage.FORMED);
   }
 
-  /// Records whose data a restore has put here, log and state included: it is part of its cluster.
+  /// Records the identity of a restored log and state. The member counts as joined.
   public void recordRestored(Identity identity) {
     write(
         new StoredIdentity(identity.clusterId(), identity.memberId(), StoredIdentity.Stage.FORMED));
@@ -109,7 +109,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /// Records that the member was removed: it never runs again, whatever its flags say.
+  /// Records that the member was removed. It can never start again, regardless of its flags.
   public void recordRemoved() {
     try {
       AtomicFile.write(member.resolve("REMOVED"), "removed from its cluster\n");
@@ -148,7 +148,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /// Whether anything stands in the log directory besides its lock.
+  /// Whether the log directory contains anything besides its lock.
   boolean hasLog() {
     return hasFiles(folders.log());
   }
@@ -214,7 +214,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /// Our files and those of etcd share a directory's name; neither program reads the other's.
+  /// Rejects an etcd data directory. The directory names overlap, but the formats are incompatible.
   private static void refuseForeign(Path dataDirectory, Path member) {
     for (Path foreign :
         List.of(member.resolve("wal"), member.resolve("snap"), dataDirectory.resolve("proxy"))) {

@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
-/// A directory's lock: held by one living process, gone with it, however it ends. The file holds
-/// the process id for whoever is refused.
+/// A lock on a directory, released when the process exits for any reason. The file holds the
+/// process id, for the error message of a second process.
 final class DirectoryLock implements AutoCloseable {
 
   private static final int MAX_PID_DIGITS = 20;

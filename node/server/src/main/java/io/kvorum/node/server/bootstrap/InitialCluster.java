@@ -11,11 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// The members that `--initial-cluster` names, in the order of their names, and the token that
-/// makes their ids.
+/// The members in `--initial-cluster`, sorted by name, and the token that their ids derive from.
 record InitialCluster(Map<String, List<Url>> members, String token) {
 
-  /// Reads `name=url,name=url`; a name that stands several times has several URLs.
+  /// Parses `name=url,name=url`. A repeated name has several URLs.
   static InitialCluster parse(String text, String token) {
     var members = new TreeMap<String, List<Url>>();
     for (String pair : text.split(",", -1)) {
@@ -36,7 +35,7 @@ record InitialCluster(Map<String, List<Url>> members, String token) {
     return new InitialCluster(members, token);
   }
 
-  /// Fails unless this member is listed and no URL stands twice.
+  /// Fails unless this member is listed and all URLs are distinct.
   void requireSound(String name) {
     if (!members.containsKey(name)) {
       throw configuration(

@@ -7,13 +7,14 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.List;
 
-/// The ids of a cluster that forms: every member computes the same ones from the same flags, so
-/// nobody has to hand them out.
+/// Computes the ids of a new cluster. Every member derives the same ids from the same flags, so no
+/// coordination is needed.
 final class MemberIds {
 
   private MemberIds() {}
 
-  /// The id of a founding member: the head of a hash over its sorted peer URLs and the token.
+  /// The id of an initial member: the first 8 bytes of a hash of its sorted peer URLs and the
+  /// token.
   static long member(List<Url> peerUrls, String token) {
     MessageDigest sha1 = sha1();
     peerUrls.stream()
@@ -24,7 +25,7 @@ final class MemberIds {
     return head(sha1);
   }
 
-  /// The id of a cluster: the head of a hash over its founding members' ids in unsigned order.
+  /// The id of a cluster: the first 8 bytes of a hash of its initial member ids in unsigned order.
   static long cluster(List<Long> memberIds) {
     MessageDigest sha1 = sha1();
     memberIds.stream()

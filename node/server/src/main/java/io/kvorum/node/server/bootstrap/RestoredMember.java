@@ -7,8 +7,8 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 
-/// Who a member is that is restored from a backup: one of the founders of a new cluster, whose ids
-/// come from the same flags as those of any new cluster.
+/// The identity of a member restored from a backup. It is an initial member of a new cluster, and
+/// its ids derive from the usual flags.
 public record RestoredMember(DataDirectory.Identity identity, List<NamedMember> founders) {
 
   /// The member of that name in the initial cluster.

@@ -8,18 +8,18 @@ import java.util.List;
 import java.util.Locale;
 import java.util.zip.CRC32C;
 
-/// Whose data a directory holds. Written before the log is, so that a directory with a log always
-/// says whose it is.
+/// The owner of a data directory. It is written before the log, so a directory with a log always
+/// has one.
 ///
-/// @param stage how far the member has come
+/// @param stage how far the first start has progressed
 record StoredIdentity(long clusterId, long memberId, Stage stage) {
 
   enum Stage {
-    /// The log may still be missing, and nobody has heard of this member.
+    /// The log may still be missing, and no peer has heard from this member.
     FORMING,
-    /// The log is there, and others may have heard of this member.
+    /// The log exists, and peers may have heard from this member.
     OPENED,
-    /// The member is part of its cluster: the directory alone says how it goes on.
+    /// The member has joined its cluster, and restarts from the directory alone.
     FORMED
   }
 

@@ -12,9 +12,8 @@ import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/// Whether two lists of URLs mean the same listeners: by their text, else by the addresses their
-/// host names resolve to. A name that does not resolve yet is tried again for a while: DNS often
-/// comes up after the member does.
+/// Checks whether two lists of URLs refer to the same listeners, first by text and then by resolved
+/// address. Failed lookups are retried for a while, because DNS often comes up after the member.
 final class UrlComparison {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -40,7 +39,7 @@ final class UrlComparison {
     return new UrlComparison(host -> Arrays.asList(InetAddress.getAllByName(host)), TIMEOUT);
   }
 
-  /// Whether the URLs are the same, however they are written and in whatever order.
+  /// Whether the URLs are equivalent, in any order.
   boolean same(List<String> left, List<String> right) {
     if (left.stream().sorted().toList().equals(right.stream().sorted().toList())) {
       return true;

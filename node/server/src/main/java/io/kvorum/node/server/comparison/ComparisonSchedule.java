@@ -2,28 +2,28 @@ package io.kvorum.node.server.comparison;
 
 import io.kvorum.node.runtime.config.NodeConfig;
 
-/// When a member compares its state with the others'. Lives on the Raft loop.
+/// Decides when a member compares its state with the other members'. Confined to the Raft loop.
 final class ComparisonSchedule {
 
-  /// What hashing takes at most: it reads everything, on every member. Values of 1 kB take a fifth.
+  /// An upper bound for the cost of hashing, which reads the whole state on every member. With 1 kB
+  /// values it costs a fifth of this.
   private static final long NANOS_PER_BYTE = 100;
 
-  /// So many times as long there is no comparison that nobody has asked for. With three members
-  /// that costs each about a hundredth of a processor.
+  /// The pause between automatic comparisons, as a multiple of their cost. With three members, each
+  /// spends about 1% of a core.
   private static final long REST = 100;
 
-  /// The first comparison waits no longer: by then the clients of a restarted member are back.
+  /// The longest wait for the first comparison. By then a restarted member's clients are back.
   private static final long LONGEST_FIRST_REST_NANOS = 10_000_000_000L;
 
   private final NodeConfig.Comparisons when;
 
-  /// When the last comparison ended, or this member began.
+  /// When the last comparison ended, or when this member started.
   private long endedNanos;
 
   private long longestRestNanos = LONGEST_FIRST_REST_NANOS;
 
-  /// The compact revision at the last comparison that found something out; before the first one
-  /// there is none such.
+  /// The compact revision at the last conclusive comparison; an impossible value before the first.
   private long comparedAt = Long.MIN_VALUE;
 
   ComparisonSchedule(NodeConfig.Comparisons when, long nowNanos) {
@@ -31,8 +31,8 @@ final class ComparisonSchedule {
     this.endedNanos = nowNanos;
   }
 
-  /// @param accused whether somebody else has found this member wrong
-  /// @param compactRevision the present one
+  /// @param accused whether another member has reported this one as corrupt
+  /// @param compactRevision the current compact revision
   /// @param bytes the size of the state
   boolean isDue(long nowNanos, boolean accused, long compactRevision, long bytes) {
     long rested = nowNanos - endedNanos;
@@ -45,7 +45,7 @@ final class ComparisonSchedule {
             && rested >= Math.min(REST * cost, longestRestNanos));
   }
 
-  /// @param compactRevision the one before the comparison
+  /// @param compactRevision the compact revision before the comparison
   void ended(long nowNanos, HashVerdict verdict, long compactRevision) {
     endedNanos = nowNanos;
     longestRestNanos = Long.MAX_VALUE;

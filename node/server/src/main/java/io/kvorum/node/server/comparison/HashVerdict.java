@@ -8,25 +8,25 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// What the hashes of some members say about their states.
+/// The result of comparing the members' state hashes.
 sealed interface HashVerdict {
 
-  /// A majority of the voters has one state.
+  /// A majority of the voters has the same state.
   ///
-  /// @param wrong who has another one
+  /// @param wrong the members with a different state
   record Agreed(SortedSet<MemberId> wrong) implements HashVerdict {
     public Agreed {
       wrong = Collections.unmodifiableSortedSet(new TreeSet<>(wrong));
     }
   }
 
-  /// There are different states, and a majority for none of them: nobody can be accused.
+  /// The states differ and none has a majority, so no member can be blamed.
   record Torn() implements HashVerdict {}
 
-  /// Too few could be asked, and those agree.
+  /// Too few members answered, and their states agree.
   record Unknown() implements HashVerdict {}
 
-  /// Judges hashes at one revision, by member.
+  /// Compares the members' hashes of one revision.
   static HashVerdict of(Map<MemberId, Integer> hashes, Collection<MemberId> voters) {
     var votes = new TreeMap<Integer, Integer>();
     hashes.forEach(

@@ -22,13 +22,13 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Compares this member's state with those of the others: after a start, after compactions, and
-/// when an alarm accuses it. Lives on the Raft loop.
+/// Compares this member's state with the other members': after a start, after compactions, and when
+/// an alarm names it. Confined to the Raft loop.
 ///
-/// All hash what they have at one revision. Who finds that a majority has another state than itself
-/// raises an alarm and ends, for it would tell its clients what is not so. Who finds that of
-/// another member raises the alarm for that one, which then compares by itself. Nobody acts on a
-/// single finding, and where no majority agrees nobody is accused.
+/// All members hash the same revision. If this member differs from the majority, it raises an alarm
+/// and stops, because it would serve wrong data. If another member differs, this one raises the
+/// alarm for it, and that member then runs its own comparison. A mismatch counts only if it is
+/// found twice. Without a majority, no member is blamed.
 public final class StateComparison {
 
   private static final Logger LOG = LoggerFactory.getLogger(StateComparison.class);
@@ -44,14 +44,14 @@ public final class StateComparison {
   private final EventExecutor loop;
   private final Consumer<Throwable> onDifferent;
 
-  /// The last comparison, which may be under way.
+  /// The latest comparison, which may still be running.
   private CompletableFuture<HashVerdict> latest =
       CompletableFuture.completedFuture(new HashVerdict.Unknown());
 
-  /// Whether a comparison has found this member right since an alarm accused it.
+  /// Whether a comparison has cleared this member since an alarm named it.
   private boolean cleared;
 
-  /// @param onDifferent told when this member has to end
+  /// @param onDifferent called when this member must stop
   public StateComparison(
       Backend backend,
       StateHashes hashes,
@@ -74,12 +74,12 @@ public final class StateComparison {
         loop.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /// Whether this member serves nobody before it has compared.
+  /// Whether this member must compare before it serves clients.
   public boolean comesFirst() {
     return when.beforeServing() || isAccused(backend.alarms());
   }
 
-  /// Has clients served as soon as that may be.
+  /// Runs `serve`, after a comparison if one is required.
   public void beforeServing(Runnable serve) {
     if (!comesFirst()) {
       serve.run();
@@ -125,7 +125,7 @@ public final class StateComparison {
     }
   }
 
-  /// A member that is gone for good needs no alarm.
+  /// On the leader, clears the corruption alarms of removed members.
   private void withdrawOfRemoved(List<Alarm> alarms) {
     if (backend.leader().memberId() != self.value()) {
       return;
@@ -138,7 +138,7 @@ public final class StateComparison {
     }
   }
 
-  /// Bad news counts when it is found twice. Who asks while others do shares their answer.
+  /// Starts a comparison, or joins the running one. A mismatch counts only if it is found twice.
   private CompletableFuture<HashVerdict> compare() {
     if (latest.isDone()) {
       long compacted = compactRevision();

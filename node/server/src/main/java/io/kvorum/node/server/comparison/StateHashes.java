@@ -15,11 +15,11 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/// Hashes this member's state for itself and for others, one after the other: each reads all there
-/// is.
+/// Hashes this member's state, for itself and for peers. Hashes run one at a time, because each
+/// reads the whole state.
 public final class StateHashes implements AutoCloseable {
 
-  /// More than the members of a cluster ask for at once.
+  /// More than a cluster's members request at once.
   private static final int MAX_WAITING = 16;
 
   private final Backend backend;
@@ -37,8 +37,7 @@ public final class StateHashes implements AutoCloseable {
     reader.allowCoreThreadTimeOut(true);
   }
 
-  /// The hash at a revision (0: the current one), once this member has all that was committed when
-  /// it was asked.
+  /// Returns the hash at a revision (0 for the current one), after a read barrier.
   public CompletableFuture<Outcome.Hashed> at(long revision) {
     var hashed = new CompletableFuture<Outcome.Hashed>();
     backend.submit(
@@ -72,7 +71,7 @@ public final class StateHashes implements AutoCloseable {
         hashed.completeExceptionally(new CallFailedException(ApiError.COMPACTED));
       }
     } catch (RuntimeException failure) {
-      // The store has told of it.
+      // The store has already reported the failure.
       hashed.completeExceptionally(failure);
     }
   }

@@ -12,16 +12,16 @@ import java.util.Optional;
 
 /// Everything a member needs to run, already validated.
 ///
-/// @param identity who this member is
-/// @param founding how it comes to its first log entry
-/// @param folders where its files stand
+/// @param identity its ids and name
+/// @param founding how it gets its first log entry
+/// @param folders where its files are
 /// @param peers how it listens to and dials other members
-/// @param advertiseClientUrls what it publishes to the cluster for clients
-/// @param timing its clock
-/// @param limits its bounds
-/// @param comparisons when it compares its state with the others'
-/// @param versions what it publishes about its program
-/// @param auth how users are known
+/// @param advertiseClientUrls the client URLs that it publishes
+/// @param timing its tick and timeouts
+/// @param limits its size and count limits
+/// @param comparisons when it compares its state with the other members'
+/// @param versions the versions that it publishes
+/// @param auth how users are authenticated
 public record MemberConfig(
     Identity identity,
     Founding founding,
@@ -38,17 +38,17 @@ public record MemberConfig(
     advertiseClientUrls = List.copyOf(advertiseClientUrls);
   }
 
-  /// Who a member is; a data directory belongs to one identity for ever.
+  /// A member's identity. That of a data directory never changes.
   public record Identity(long clusterId, long memberId, String name) {}
 
-  /// A member as the initial cluster or a running cluster names it.
+  /// A member as listed in the initial cluster or by a running cluster.
   public record NamedMember(long memberId, String name, List<String> peerUrls, boolean learner) {
     public NamedMember {
       peerUrls = List.copyOf(peerUrls);
     }
   }
 
-  /// How a member comes to its first log entry.
+  /// How a member gets its first log entry.
   public sealed interface Founding {
     /// A new cluster of exactly these members, all voters: each writes the same first entries.
     record Found(List<NamedMember> members) implements Founding {
@@ -57,35 +57,35 @@ public record MemberConfig(
       }
     }
 
-    /// A running cluster that already lists this member: everything comes from its leader. The
-    /// members are where to dial first.
+    /// A running cluster that already lists this member. All data comes from its leader. The
+    /// members are the first to dial.
     record Join(List<NamedMember> members) implements Founding {
       public Join {
         members = List.copyOf(members);
       }
     }
 
-    /// Log and state are there: go on from them.
+    /// Resumes from an existing log and state.
     ///
-    /// @param alone whether the others are lost for good
+    /// @param alone whether the other members are permanently lost (`--force-new-cluster`)
     record Resume(boolean alone) implements Founding {}
   }
 
-  /// The three folders of the data directory; they exist and are locked by this process.
+  /// The three folders of the data directory. They exist and are locked by this process.
   ///
-  /// @param log segment files of the log
+  /// @param log the log's segment files
   /// @param state the state machine's store
-  /// @param received parts of a snapshot on its way in
+  /// @param received the files of an incoming snapshot
   public record Folders(Path log, Path state, Path received) {}
 
-  /// How the member meets its peers.
+  /// The settings for peer connections.
   ///
-  /// @param listen sockets of the peer port
-  /// @param advertiseUrls peer URLs it is known by
+  /// @param listen the sockets of the peer port
+  /// @param advertiseUrls the advertised peer URLs
   /// @param reusePort whether other processes may listen on the same sockets
-  /// @param plain whether the peer port speaks plaintext
-  /// @param secure whether the peer port speaks TLS; peers are dialled as their URLs say
-  /// @param tls absent: neither listening nor dialling can be secure
+  /// @param plain whether the peer port accepts plaintext
+  /// @param secure whether the peer port accepts TLS; outgoing connections follow the peer's URL
+  /// @param tls if absent, TLS is unavailable in both directions
   public record Peers(
       List<InetSocketAddress> listen,
       boolean reusePort,
@@ -98,16 +98,16 @@ public record MemberConfig(
       advertiseUrls = List.copyOf(advertiseUrls);
     }
 
-    /// Whether the peer port serves somebody who shows no certificate.
+    /// Whether the peer port accepts callers without a certificate.
     public boolean isOpen() {
       return plain
           || tls.flatMap(PeerTls::accepting).filter(ServerTls::requiresCertificate).isEmpty();
     }
   }
 
-  /// What the member tells about its program.
+  /// The versions that the member reports.
   ///
-  /// @param api version of the etcd API it speaks, such as 3.6.11
-  /// @param product the product's own version
+  /// @param api the version of the etcd API, such as 3.6.11
+  /// @param product Kvorum's own version
   public record Versions(String api, String product) {}
 }

@@ -3,7 +3,7 @@ package io.kvorum.node.server.discovery;
 import io.kvorum.node.runtime.config.Url;
 import java.util.List;
 
-/// A member that looks for the others.
+/// A member that takes part in discovery.
 ///
 /// @param id in hexadecimal
 public record DiscoveredMember(String id, String name, List<Url> peerUrls) {
@@ -11,7 +11,7 @@ public record DiscoveredMember(String id, String name, List<Url> peerUrls) {
     peerUrls = List.copyOf(peerUrls);
   }
 
-  /// How it registers: `name=peerURL`, for each of its URLs, joined by commas.
+  /// The registered value: `name=peerURL` for each URL, joined by commas.
   public String value() {
     return String.join(",", peerUrls.stream().map(url -> name + "=" + url.text()).toList());
   }

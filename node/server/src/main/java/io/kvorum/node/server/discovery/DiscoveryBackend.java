@@ -3,27 +3,27 @@ package io.kvorum.node.server.discovery;
 import java.io.IOException;
 import java.util.List;
 
-/// Where the members of a new cluster register. What cannot be reached is an `IOException`, and may
-/// be asked again; what makes no sense ends the start.
+/// The service where the members of a new cluster register. An `IOException` means that it is
+/// unreachable, and may be retried. An invalid response fails the start.
 interface DiscoveryBackend extends AutoCloseable {
 
-  /// One that wants to be a founder.
+  /// A registered candidate for the initial cluster.
   ///
   /// @param id in hexadecimal
-  /// @param value `name=peerURL`, for each of its URLs, joined by commas
+  /// @param value `name=peerURL` for each URL, joined by commas
   /// @param created orders the registrations
   record Registered(String id, String value, long created) {}
 
-  /// Who has registered, the earliest first.
+  /// The registered members, earliest first.
   ///
-  /// @param index that of the service, behind which changes can be waited for
+  /// @param index the service's index at the time of the listing, for waiting on later changes
   record Listing(List<Registered> members, long index) {
     public Listing {
       members = List.copyOf(members);
     }
   }
 
-  /// How many found the cluster.
+  /// Returns the size of the initial cluster.
   int size() throws IOException, InterruptedException;
 
   Listing list() throws IOException, InterruptedException;
@@ -31,8 +31,7 @@ interface DiscoveryBackend extends AutoCloseable {
   /// Registers a member; false when it is registered already.
   boolean register(String id, String value) throws IOException, InterruptedException;
 
-  /// Waits until something below the token has changed at or behind an index, or for a while; false
-  /// when it was for a while.
+  /// Waits for a change under the token at or after an index. Returns false on timeout.
   boolean awaitChange(long index) throws IOException, InterruptedException;
 
   @Override

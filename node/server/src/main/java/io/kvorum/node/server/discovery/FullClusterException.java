@@ -1,6 +1,6 @@
 package io.kvorum.node.server.discovery;
 
-/// A cluster has found all its members, and this is none of them.
+/// Discovery has filled the cluster without this member.
 public final class FullClusterException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
@@ -12,7 +12,7 @@ public final class FullClusterException extends RuntimeException {
     this.founders = founders;
   }
 
-  /// Those who came in time, as in `--initial-cluster`.
+  /// The cluster's members, in the format of `--initial-cluster`.
   public String founders() {
     return founders;
   }

@@ -19,15 +19,15 @@ import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Reads the founders of a cluster from SRV records: `_etcd-server-ssl._tcp` for members with
-/// `https`, then `_etcd-server._tcp` for those with `http`, both together. A member knows itself
-/// among them by its address and port; what the others are called, they say themselves later.
+/// Reads the initial members from SRV records: those in `_etcd-server-ssl._tcp` (`https`), followed
+/// by those in `_etcd-server._tcp` (`http`). A member finds itself by address and port. The other
+/// members publish their names later.
 public final class SrvDiscovery {
 
   private static final Logger LOG = LoggerFactory.getLogger(SrvDiscovery.class);
 
-  /// How long name servers that say nothing, and names without an address, are asked again: DNS
-  /// often comes up after the member does.
+  /// How long to retry unresponsive name servers and unresolved names. DNS often comes up after the
+  /// member.
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private static final Duration PAUSE = Duration.ofSeconds(1);
@@ -36,13 +36,13 @@ public final class SrvDiscovery {
   private final Addresses addresses;
   private final Duration timeout;
 
-  /// Asks for the records of a service in a domain.
+  /// Looks up the SRV records of a service in a domain.
   @FunctionalInterface
   interface Records {
     SrvAnswer tcp(String service, String domain);
   }
 
-  /// Asks for the addresses of a name.
+  /// Resolves a host name.
   @FunctionalInterface
   interface Addresses {
     InetAddress[] of(String host) throws UnknownHostException;
@@ -60,13 +60,13 @@ public final class SrvDiscovery {
     return new SrvDiscovery(records::tcp, InetAddress::getAllByName, TIMEOUT);
   }
 
-  /// What the records came to.
+  /// The result of one lookup.
   private sealed interface Outcome {
 
     /// @param cluster as in `--initial-cluster`
     record Members(String cluster) implements Outcome {}
 
-    /// @param again whether it may be otherwise in a moment
+    /// @param again whether a retry may succeed
     record Nothing(String why, boolean again) implements Outcome {}
   }
 
@@ -110,14 +110,14 @@ public final class SrvDiscovery {
         }
       }
     }
-    // Half of the records is no cluster: what one name server does not say now, it may say soon.
+    // Partial records would give a wrong cluster, so retry if any lookup got no answer.
     return silent || urls.isEmpty()
         ? new Outcome.Nothing(
             "error querying DNS SRV records: " + String.join("; ", failures), silent)
         : named(List.copyOf(urls), self);
   }
 
-  /// A service by which members are published, and how they are reached.
+  /// An SRV service name and the URL scheme of its members.
   private record Service(String name, String scheme) {
 
     Url url(SrvTarget target) {
@@ -170,7 +170,7 @@ public final class SrvDiscovery {
         !unknown.isEmpty());
   }
 
-  /// Each URL by its text and by its addresses, without the scheme.
+  /// Returns the host and port of each URL, both as written and for each resolved address.
   private Set<String> places(List<Url> urls, Set<String> unknown) {
     var places = new TreeSet<String>();
     for (Url url : urls) {

@@ -14,14 +14,14 @@ import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Finds the founders of a cluster: each registers under a token that all of them are given, and
-/// the first so many by creation are the founders. A member registers once: should it be started
-/// again before the cluster has formed, it finds itself.
+/// Finds the initial members of a cluster. Each registers under a shared token, and the first
+/// `size` registrations form the cluster. A member that restarts before the cluster forms finds its
+/// earlier registration.
 public final class TokenDiscovery implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(TokenDiscovery.class);
 
-  /// How long a service that cannot be reached is asked again.
+  /// How long to retry an unreachable service.
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
@@ -29,7 +29,7 @@ public final class TokenDiscovery implements AutoCloseable {
 
   private final DiscoveryBackend keys;
 
-  /// What messages name.
+  /// The service's location, for messages.
   private final String where;
 
   private final Duration timeout;
@@ -40,12 +40,12 @@ public final class TokenDiscovery implements AutoCloseable {
     this.timeout = timeout;
   }
 
-  /// Below a URL of API v2.
+  /// Discovery through a v2 API URL.
   public static TokenDiscovery at(DiscoveryConfig.Http place) {
     return new TokenDiscovery(new V2Registry(place), place.url().toString(), TIMEOUT);
   }
 
-  /// Below keys of API v3.
+  /// Discovery through v3 API keys.
   public static TokenDiscovery at(DiscoveryConfig.Registry place) {
     return new TokenDiscovery(
         new V3Registry(place),
@@ -55,7 +55,7 @@ public final class TokenDiscovery implements AutoCloseable {
 
   /// Registers this member and waits for the others.
   ///
-  /// @return the members of the cluster to be, as in `--initial-cluster`
+  /// @return the initial members, in the format of `--initial-cluster`
   public String find(DiscoveredMember self) {
     int size = patiently("asking for the size of the cluster", keys::size);
     LOG.atInfo().addKeyValue("at", where).addKeyValue("size", size).log("discovery: begins");
@@ -117,9 +117,9 @@ public final class TokenDiscovery implements AutoCloseable {
     }
   }
 
-  /// Waits for all founders without being one.
+  /// Waits for all initial members without registering.
   ///
-  /// @return them as in `--initial-cluster`
+  /// @return the initial members, in the format of `--initial-cluster`
   public String observe() {
     int size = patiently("asking for the size of the cluster", keys::size);
     while (true) {
@@ -148,12 +148,12 @@ public final class TokenDiscovery implements AutoCloseable {
     return String.join(",", members);
   }
 
-  /// One question to the service.
+  /// One request to the service.
   private interface Question<T> {
     T ask() throws IOException, InterruptedException;
   }
 
-  /// Asks again while the service can't be reached, in longer and longer pauses.
+  /// Retries with backoff while the service is unreachable.
   private <T> T patiently(String what, Question<T> question) {
     long deadline = System.nanoTime() + timeout.toNanos();
     Duration pause = FIRST_PAUSE;

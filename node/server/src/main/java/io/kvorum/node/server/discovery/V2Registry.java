@@ -21,17 +21,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 
-/// The keys of API v2 below a URL:
+/// Discovery through v2 API keys under a URL:
 ///
 /// ```
-/// <url>/_config/size           how many found the cluster
-/// <url>/<member id>            name=peerURL,name=peerURL of one that wants to
+/// <url>/_config/size           size of the initial cluster
+/// <url>/<member id>            name=peerURL,name=peerURL of a candidate
 /// ```
 final class V2Registry implements DiscoveryBackend {
 
   private static final Duration BOUND = Duration.ofSeconds(5);
 
-  /// How long a wait lasts before it is begun anew.
+  /// How long one wait request lasts before it is reissued.
   private static final Duration WAIT = Duration.ofSeconds(60);
 
   private static final int KEY_NOT_FOUND = 100;
@@ -73,7 +73,7 @@ final class V2Registry implements DiscoveryBackend {
         return size;
       }
     } catch (NumberFormatException _) {
-      // Said below.
+      // Reported below.
     }
     throw configuration(
         "discovery: size key is bad: "
@@ -128,8 +128,8 @@ final class V2Registry implements DiscoveryBackend {
   @Override
   public boolean awaitChange(long index) throws IOException, InterruptedException {
     try {
-      // Whatever comes of it, an error about a lost past included: the members are listed anew. A
-      // service that has nothing to tell ends the wait without a word.
+      // After any response, even an error about a cleared index, the members are listed again. An
+      // empty body means that the service ended the wait without a change.
       return !send(request("?wait=true&recursive=true&waitIndex=" + index, WAIT)).body().isBlank();
     } catch (HttpTimeoutException nothing) {
       return false;
@@ -169,7 +169,7 @@ final class V2Registry implements DiscoveryBackend {
         return new Answer(json.getAsJsonObject(), index);
       }
     } catch (JsonParseException _) {
-      // Said below.
+      // Reported below.
     }
     throw configuration(
         "discovery: bad discovery endpoint: "

@@ -45,18 +45,18 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Keys of API v3 in a running cluster, as etcd lays them out:
+/// Discovery through v3 API keys in a running cluster, in etcd's layout:
 ///
 /// ```
-/// /_etcd/registry/<token>/_config/size          how many found the cluster
-/// /_etcd/registry/<token>/members/<member id>   name=peerURL,name=peerURL of one that wants to
+/// /_etcd/registry/<token>/_config/size          size of the initial cluster
+/// /_etcd/registry/<token>/members/<member id>   name=peerURL,name=peerURL of a candidate
 /// ```
 ///
-/// Every question goes to the endpoints in turn, the one that answered last first.
+/// Each request tries the endpoints in turn, starting with the one that answered last.
 final class V3Registry implements DiscoveryBackend {
 
-  /// How long a wait lasts before the members are listed anew: a watch on a member that has lost
-  /// the others hears nothing.
+  /// How long to wait before listing the members again. A watch on a partitioned member gets no
+  /// events.
   private static final Duration WAIT = Duration.ofSeconds(60);
 
   private static final Metadata.Key<String> TOKEN =
@@ -84,7 +84,7 @@ final class V3Registry implements DiscoveryBackend {
     this.channels = place.endpoints().stream().map(url -> channel(url, tls)).toList();
   }
 
-  /// Below which everything of a token stands.
+  /// Returns the prefix of all keys of a token.
   static String prefix(String token) {
     return "/_etcd/registry/" + token;
   }
@@ -131,7 +131,7 @@ final class V3Registry implements DiscoveryBackend {
         return size;
       }
     } catch (NumberFormatException _) {
-      // Said below.
+      // Reported below.
     }
     throw configuration(
         "discovery: size key is bad: "
@@ -156,7 +156,7 @@ final class V3Registry implements DiscoveryBackend {
     var registered = new ArrayList<Registered>();
     for (KeyValue pair : response.getKvsList()) {
       String value = pair.getValue().toStringUtf8().strip();
-      // What names no member is not one of them: etcd passes over it, too.
+      // Skip values that do not name a member, as etcd does.
       if (value.indexOf('=') >= 0) {
         String id = pair.getKey().toStringUtf8().substring(members().length());
         registered.add(new Registered(id, value, pair.getCreateRevision()));
@@ -213,7 +213,7 @@ final class V3Registry implements DiscoveryBackend {
         .build();
   }
 
-  /// Hears of the first change of the members, or of the end of a watch, which may have missed one.
+  /// Completes on the first change of the members, or when the watch ends and may have missed one.
   private static final class FirstChange implements StreamObserver<WatchResponse> {
 
     private final CompletableFuture<WatchResponse> heard = new CompletableFuture<>();
@@ -236,7 +236,7 @@ final class V3Registry implements DiscoveryBackend {
     }
   }
 
-  /// One question to one endpoint.
+  /// One request to one endpoint.
   private interface Question<T> {
     T ask(Channel channel);
   }
@@ -262,7 +262,7 @@ final class V3Registry implements DiscoveryBackend {
     current = (current + 1) % channels.size();
   }
 
-  /// Some answers will be the same next time.
+  /// Fails on errors that a retry cannot fix.
   private void requireCurable(Status status) {
     if (HOPELESS.contains(status.getCode())) {
       throw configuration(
@@ -276,7 +276,7 @@ final class V3Registry implements DiscoveryBackend {
     }
   }
 
-  /// The channel with the user's token. Questions are few, so every one has a fresh one.
+  /// Returns the channel with the user's token. Requests are rare, so each gets a new token.
   private Channel authenticated(ManagedChannel channel) {
     DiscoveryConfig.Credentials who = place.credentials();
     if (who.user().isEmpty()) {
@@ -312,7 +312,7 @@ final class V3Registry implements DiscoveryBackend {
     return prefix + "/members/";
   }
 
-  /// The first key behind those of the members.
+  /// The exclusive end of the members' key range.
   private String membersEnd() {
     return prefix + "/members0";
   }

@@ -8,14 +8,14 @@ import java.util.List;
 /// Serves the gRPC services and HTTP pages on the client URLs. It opens only after the member has
 /// published its attributes, so an accepted connection means that the member has joined.
 public interface ClientFront {
-  /// Opens the client port. Services run on the direct executor: their handlers never block.
+  /// Opens the client port. Services run on the direct executor, so their handlers must not block.
   ///
-  /// @param v2 the pages of API v2, for a front that serves them
+  /// @param v2 the pages of the v2 API, used if it is enabled
   void open(List<ServerServiceDefinition> services, HttpPages v2, LocalStatus status);
 
-  /// Stops accepting, lets open calls end until the deadline, then closes.
+  /// Stops accepting connections, waits until the deadline for open calls, then closes.
   void close(long deadlineMillis);
 
-  /// Whether connections hold so much that who can wait with writing should; from any thread.
+  /// Whether connections buffer so much that writers should pause if they can. Thread-safe.
   boolean isShortOfMemory();
 }

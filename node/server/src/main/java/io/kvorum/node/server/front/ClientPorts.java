@@ -31,7 +31,7 @@ public final class ClientPorts implements ClientFront {
   private final MemberMetrics metrics;
   private final Ports ports;
 
-  /// @param tls absent: no listener of this front is secure
+  /// @param tls null if no listener uses TLS
   public ClientPorts(
       NodeConfig config, EventLoops loops, MemberMetrics metrics, @Nullable ServerTls tls) {
     this(config, loops, metrics, tls, ClientTimeouts.USUAL);
@@ -54,8 +54,7 @@ public final class ClientPorts implements ClientFront {
             timeouts);
   }
 
-  /// Fails early, before the member joins anything, when a port is taken that it will need: those
-  /// for clients, for metrics and for other members.
+  /// Fails early, before the member joins a cluster, if a client, metrics or peer port is in use.
   public void requirePortsFree() {
     NodeConfig.Listen listen = config.listen();
     List<Url> urls =
@@ -110,7 +109,7 @@ public final class ClientPorts implements ClientFront {
         .forEach(ClientPorts::tellServing);
   }
 
-  /// In etcd's words: many tools wait for them.
+  /// Logs etcd's exact messages, because many tools wait for them.
   private static void tellServing(Url url) {
     LOG.info("ready to serve client requests");
     LOG.atInfo()

@@ -16,7 +16,7 @@ record CorsOrigins(List<String> allowed) {
     allowed = List.copyOf(allowed);
   }
 
-  /// The headers that let the page behind this request read the answer; none if it may not.
+  /// Returns the CORS headers for a request, or none if its origin is not allowed.
   List<Map.Entry<String, String>> headers(HttpCall call) {
     String origin = call.header("origin");
     if (allowed.isEmpty() || allowed.contains("*")) {

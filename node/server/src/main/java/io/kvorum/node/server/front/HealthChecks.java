@@ -22,7 +22,7 @@ final class HealthChecks {
     this.counts = counts;
   }
 
-  /// What can be checked, by the name it has in URLs.
+  /// The checks, with their names in URLs.
   private enum Check {
     DATA_CORRUPTION("data_corruption"),
     SERIALIZABLE_READ("serializable_read"),
@@ -36,7 +36,7 @@ final class HealthChecks {
     }
   }
 
-  /// How a check came out; an empty failure means it passed.
+  /// The result of a check. An empty failure means that it passed.
   private record Result(Check check, String failure) {}
 
   CompletableFuture<HttpAnswer> answer(HttpCall call) {

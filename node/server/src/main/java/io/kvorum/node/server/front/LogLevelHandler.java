@@ -54,7 +54,7 @@ final class LogLevelHandler implements HttpRequestHandler {
             : refusal("Invalid log level " + wanted.group(1)));
   }
 
-  /// The levels of both of etcd's loggers.
+  /// Parses the level names of both etcd loggers, zap and capnslog.
   private static Optional<Level> level(String name) {
     return Optional.ofNullable(
         switch (name.toUpperCase(Locale.ROOT)) {
@@ -73,11 +73,11 @@ final class LogLevelHandler implements HttpRequestHandler {
 
   @Override
   public void gone() {
-    // Nothing was begun.
+    // There is nothing to cancel.
   }
 
   @Override
   public void drain() {
-    // It ends by itself, within seconds.
+    // The request ends within seconds anyway.
   }
 }

@@ -35,12 +35,12 @@ final class MemberPages implements HttpPages {
     /// Health and metrics alone, as on `--listen-metrics-urls`.
     record Metrics() implements Scope {}
 
-    /// All of them.
+    /// All pages.
     ///
-    /// @param hosts names that plaintext requests may ask for, as a certificate proves the name
-    ///   already; empty means any
-    /// @param gateway null: the API is not served as JSON
-    /// @param v2 null: API v2 is not served
+    /// @param hosts the host names allowed in plaintext requests, or empty for any; with TLS the
+    ///   certificate already proves the name
+    /// @param gateway null if the JSON gateway is disabled
+    /// @param v2 null if the v2 API is disabled
     record Clients(
         List<String> hosts,
         CorsOrigins origins,
@@ -102,15 +102,15 @@ final class MemberPages implements HttpPages {
     return origin.isEmpty() ? found : reply -> found.open(new CorsReply(reply, origin));
   }
 
-  /// Sends who asks for `//health` to `/health`.
+  /// Redirects an unclean path, such as `//health` to `/health`.
   private static CompletableFuture<HttpAnswer> cleaned(
       HttpCall call, Function<HttpCall, CompletableFuture<HttpAnswer>> page) {
     String clean = CleanPath.of(call);
     return clean.equals(call.path()) ? page.apply(call) : done(CleanPath.sendTo(clean, call));
   }
 
-  /// The API alone, and none for web pages that may not use it: browsers let all pages open a
-  /// WebSocket.
+  /// Allows WebSockets only for the gateway and only from allowed origins. Browsers do not apply
+  /// CORS to WebSockets.
   @Override
   public @Nullable HandlerFactory socketHandlerFactory(HttpCall call) {
     return scope instanceof Scope.Clients clients
@@ -171,7 +171,7 @@ final class MemberPages implements HttpPages {
                 Version.product()));
   }
 
-  /// Members agree on major and minor; the page shows a patch too.
+  /// The cluster version is major.minor, but the page also shows a patch number.
   private static String withPatch(String version) {
     return version.indexOf('.') == version.lastIndexOf('.') ? version + ".0" : version;
   }
@@ -189,8 +189,8 @@ final class MemberPages implements HttpPages {
             + " DNS rebinding attack.\n");
   }
 
-  /// A certificate that names a user counts for gRPC alone: who sends JSON, and believes to be that
-  /// user, is told.
+  /// A certificate identifies a user only for gRPC. A JSON client that presents such a certificate
+  /// gets an error.
   private boolean isByWrongUser(Scope.Clients clients, HttpCall call) {
     return clients.gateway() != null
         && JsonGateway.isUnder(call.path())

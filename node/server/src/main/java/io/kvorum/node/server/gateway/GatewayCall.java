@@ -22,27 +22,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// One call of a method that came as an HTTP request.
+/// One gRPC call that arrived as an HTTP request.
 ///
 /// ```
 /// body -> frames -> message -> listener (handler)      only as the handler asks for messages
 /// reply <- line or answer   <- sendMessage, close      from any thread, in order
 /// ```
 ///
-/// The call begins with its first message, so a body that is none never reaches the handler. All
-/// fields belong to the connection's event loop, except the two that handlers ask from elsewhere.
+/// The call starts with its first message, so an invalid body never reaches the handler. Fields are
+/// confined to the event loop, except the volatile and atomic ones, which handlers use elsewhere.
 final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHandler {
 
-  /// How long the body of a unary call may take, and the first message of a stream.
+  /// The timeout for the body of a unary call, and for the first message of a stream.
   private static final long BODY_MILLIS = 60_000;
 
   private static final Status TOO_LATE =
       Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
 
-  /// Bytes under way to the client at which the call takes no more, as in grpc-java.
+  /// The call is not ready while this many bytes are queued for the client, as in grpc-java.
   private static final int READY_BYTES = 32 * 1024;
 
-  /// A value up to this length needs no room of the shared one.
+  /// A JSON value up to this length is not charged to [UploadMemory].
   private static final int FREE_BYTES = 64 * 1024;
 
   private final ServerMethodDefinition<Q, S> method;
@@ -53,7 +53,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   private final Message prototype;
   private final JsonFrames frames;
 
-  /// Ends the call when its client waits no longer.
+  /// Ends the call at the client's deadline.
   private final @Nullable ScheduledFuture<?> deadline;
 
   private final Context.CancellableContext context = Context.ROOT.withCancellation();
@@ -76,23 +76,23 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
 
   private Room room = Room.NONE;
 
-  /// How the room's line knows this call.
+  /// The callback that identifies this call in the queue of [UploadMemory].
   private final Runnable granted;
 
-  /// The call's share of the room for long bodies.
+  /// The state of the call's reservation for a large body.
   private enum Room {
     NONE,
     WAITING,
     TAKEN
   }
 
-  /// What a request says beside its body.
+  /// The parts of a request other than its body.
   ///
-  /// @param remote the address it came from
+  /// @param remote the client's address
   record Request(Metadata metadata, SocketAddress remote, String authority, GrpcTimeout timeout) {}
 
-  /// @param maxMessageBytes of a message as protobuf
-  /// @param maxBodyBytes of a message as JSON
+  /// @param maxMessageBytes the limit of a message as protobuf
+  /// @param maxBodyBytes the limit of a message as JSON
   record Limits(int maxMessageBytes, int maxBodyBytes, UploadMemory room) {}
 
   GatewayCall(
@@ -146,13 +146,13 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     deliver();
   }
 
-  /// Hands on what has come, as far as the handler asks for it.
+  /// Delivers received messages, as many as the handler has requested.
   private void deliver() {
     if (delivering) {
       return;
     }
     if (deadline != null && deadline.getDelay(TimeUnit.NANOSECONDS) <= 0) {
-      // Its turn on the loop comes behind this, which must not begin what nobody waits for.
+      // The deadline has passed and its task is about to run. Do not start more work.
       return;
     }
     delivering = true;
@@ -186,7 +186,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     return method.getMethodDescriptor().getType().clientSendsOneMessage();
   }
 
-  /// Whether there is a next message; asks for more of the body if it is not whole yet.
+  /// Parses the next message. If it is incomplete, reads more of the body and returns false.
   private boolean parsed() throws MalformedBodyException, JsonFrames.TooLongException {
     byte[] frame = frames.poll();
     if (frame == null) {
@@ -228,7 +228,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
       reply.readMore();
     } else if (room == Room.NONE) {
       room = Room.WAITING;
-      // Who waits for others is not late.
+      // The body timeout does not run while the call waits for memory.
       reply.bodyWithin(0);
       limits.room().take(limits.maxBodyBytes(), granted);
     }
@@ -250,7 +250,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     room = Room.NONE;
   }
 
-  /// The handler's side of the call, which begins now if it has not.
+  /// Returns the handler's listener, starting the call if necessary.
   private ServerCall.Listener<Q> started() {
     ServerCall.Listener<Q> handler = listener;
     if (handler != null) {
@@ -290,8 +290,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     }
   }
 
-  /// Ends the call on this side's initiative: the client gets the error, the handler is told to
-  /// stop.
+  /// Fails the call from the server's side: sends the error and cancels the handler.
   private void fail(Status status) {
     if (!closed) {
       answerFailure(status);
@@ -315,7 +314,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     }
   }
 
-  /// A call that has not begun fails as a whole, a stream too.
+  /// Fails the call. If it has not started, even a stream gets a plain HTTP error.
   private void expire(Status status) {
     if (closed || listener != null) {
       fail(status);
@@ -357,7 +356,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
 
   @Override
   public void sendHeaders(Metadata headers) {
-    // An answer begins with its first message, so that a failure before it has its own status.
+    // Headers go out with the first message, so that an earlier failure can set the HTTP status.
   }
 
   @Override

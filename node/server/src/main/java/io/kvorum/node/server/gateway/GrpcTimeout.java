@@ -4,22 +4,22 @@ import io.grpc.Status;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// How long the client of a call waits, as its header `Grpc-Timeout` says: a number and a unit.
+/// The client's timeout from the `Grpc-Timeout` header: a number and a unit.
 sealed interface GrpcTimeout {
 
-  /// A time that has passed when the call begins, if it is negative.
+  /// A finite timeout. If negative, it has already expired.
   record Limited(long nanos) implements GrpcTimeout {}
 
   record Endless() implements GrpcTimeout {}
 
-  /// What stands there is no time.
+  /// A malformed header.
   record Unreadable(String text) implements GrpcTimeout {
     Status status() {
       return Status.INVALID_ARGUMENT.withDescription("invalid grpc-timeout: " + text);
     }
   }
 
-  /// Nothing, and a time of zero, say nothing.
+  /// Parses the header. An empty or zero value means no timeout.
   static GrpcTimeout of(String text) {
     if (text.isEmpty()) {
       return new Endless();

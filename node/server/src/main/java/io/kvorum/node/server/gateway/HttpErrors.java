@@ -5,13 +5,13 @@ import io.grpc.Status;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.netty.handler.codec.http.HttpResponseStatus;
 
-/// How a gRPC status looks over HTTP. Members of the bodies are those of every etcd since 3.4, so
-/// that clients made for either form find theirs.
+/// Maps a gRPC status to an HTTP error. The bodies have the fields of all etcd versions since 3.4,
+/// so that clients of either format work.
 final class HttpErrors {
 
   private HttpErrors() {}
 
-  /// The answer to a call that failed before anything was sent.
+  /// The response to a call that failed before anything was sent.
   static HttpAnswer answer(Status status) {
     String text = MessageWriter.quoted(text(status));
     return HttpAnswer.of(

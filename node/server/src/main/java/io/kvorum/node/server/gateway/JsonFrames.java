@@ -3,8 +3,8 @@ package io.kvorum.node.server.gateway;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Cuts a stream of bytes into the JSON values that stand in it one after the other. Where a value
-/// ends is told by its brackets alone; whether it is JSON is its reader's affair.
+/// Splits a byte stream into consecutive JSON values. It only finds their boundaries and does not
+/// validate them.
 final class JsonFrames {
 
   private static final int FIRST_BYTES = 512;
@@ -19,18 +19,18 @@ final class JsonFrames {
   private boolean inString;
   private boolean escaped;
 
-  /// @param maxBytes of a value
+  /// @param maxBytes the size limit of one value
   JsonFrames(int maxBytes) {
     this.maxBytes = maxBytes;
   }
 
-  /// Takes a piece; the one before must have been used up.
+  /// Adds a chunk. The previous one must be fully consumed.
   void add(byte[] bytes) {
     piece = bytes;
     at = 0;
   }
 
-  /// The next value that is complete; null while it is not.
+  /// Returns the next complete value, or null if there is none yet.
   byte @Nullable [] poll() throws TooLongException {
     while (at < piece.length) {
       byte character = piece[at];
@@ -50,17 +50,17 @@ final class JsonFrames {
     return null;
   }
 
-  /// Bytes of the value that is not complete yet.
+  /// Returns the length of the incomplete value.
   int length() {
     return length;
   }
 
-  /// What has come of a value when nothing follows; empty if nothing has begun.
+  /// Returns the incomplete value at the end of the input; empty if there is none.
   byte[] rest() {
     return take();
   }
 
-  /// A number or a word ends where something else begins.
+  /// A number or literal ends at whitespace or at the start of another value.
   private boolean endsScalar(byte next) {
     return length > 0
         && depth == 0
@@ -107,7 +107,7 @@ final class JsonFrames {
     return taken;
   }
 
-  /// A value is longer than any that is taken.
+  /// A value exceeds the size limit.
   static final class TooLongException extends Exception {
     private static final long serialVersionUID = 1L;
 

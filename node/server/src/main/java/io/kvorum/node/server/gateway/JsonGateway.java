@@ -17,22 +17,22 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The services of a member as JSON: a POST to a method's path becomes a call of the very handlers
-/// and interceptors that serve gRPC, in the connection's own event loop.
+/// Serves the gRPC services as JSON. A POST to a method's path calls the same handlers and
+/// interceptors as gRPC, on the connection's event loop.
 public final class JsonGateway {
 
-  /// Headers with this prefix become the metadata behind it.
+  /// Headers with this prefix become metadata, with the prefix removed.
   private static final String METADATA_PREFIX = "grpc-metadata-";
 
-  /// A share of the heap for bodies that are under way: each costs a few times its length while it
-  /// is read and proposed.
+  /// Bodies in flight may use one part in this many of the heap. Each costs a few times its length
+  /// while it is read and proposed.
   private static final int HEAP_SHARE = 16;
 
   private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
   private final GatewayCall.Limits limits;
   private final ServerStreamTracer.Factory tracers;
 
-  /// @param maxMessageBytes what gRPC takes at most as a message
+  /// @param maxMessageBytes gRPC's message size limit
   public JsonGateway(
       List<ServerServiceDefinition> services,
       ServerStreamTracer.Factory tracers,
@@ -43,7 +43,7 @@ public final class JsonGateway {
       }
     }
     this.tracers = tracers;
-    // Base64 makes four bytes of three; the rest is for names and blanks.
+    // Base64 adds a third. The rest is for field names and whitespace.
     int maxBodyBytes = Math.toIntExact(Math.min(2L * maxMessageBytes, Integer.MAX_VALUE - 8));
     long room = Math.max(Runtime.getRuntime().maxMemory() / HEAP_SHARE, maxBodyBytes);
     this.limits = new GatewayCall.Limits(maxMessageBytes, maxBodyBytes, new UploadMemory(room));
@@ -54,7 +54,7 @@ public final class JsonGateway {
     return Routes.isUnder(path);
   }
 
-  /// Who answers the request; null if no method does, and [#refusal] says why.
+  /// Returns the handler for a request, or null if no method matches. [#refusal] gives the error.
   public HttpPages.@Nullable HandlerFactory handlerFactory(HttpCall call) {
     String name = Routes.method(call.path());
     ServerMethodDefinition<?, ?> method = name == null ? null : methods.get(name);
@@ -77,7 +77,7 @@ public final class JsonGateway {
     };
   }
 
-  /// The answer to a request that calls no method of this member.
+  /// The response to a request that matches no method.
   public HttpAnswer refusal(HttpCall call) {
     String name = Routes.method(call.path());
     if (name == null) {
@@ -94,8 +94,8 @@ public final class JsonGateway {
             "unknown service " + name.substring(0, name.indexOf('/'))));
   }
 
-  /// What a gRPC client would have sent. `grpcgateway-accept` marks a call as the gateway's: a
-  /// certificate does not name its user.
+  /// Builds the metadata that a gRPC client would send. `grpcgateway-accept` marks it as a gateway
+  /// call, whose certificate does not identify the user.
   private static Metadata metadata(HttpCall call) {
     var pairs = new ArrayList<byte[]>();
     add(pairs, "grpcgateway-accept", call.header("accept"));

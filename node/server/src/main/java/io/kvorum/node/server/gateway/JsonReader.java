@@ -4,8 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
-/// Reads one JSON value from bytes, token by token and strictly by RFC 8259; what nobody asks for
-/// is passed over and never kept.
+/// A strict (RFC 8259) pull parser for one JSON value. Skipped values are not kept in memory.
 final class JsonReader {
 
   /// Far more than nested transactions need; each level costs a frame of the stack.
@@ -22,7 +21,7 @@ final class JsonReader {
     this.bytes = bytes;
   }
 
-  /// What a value begins to be.
+  /// The type of a value, according to its first byte.
   enum Kind {
     OBJECT,
     ARRAY,
@@ -116,7 +115,7 @@ final class JsonReader {
     }
   }
 
-  /// A number as it is written.
+  /// Reads a number as text.
   String number() throws MalformedBodyException {
     next();
     int start = at;
@@ -224,7 +223,7 @@ final class JsonReader {
     return (char) value;
   }
 
-  /// Half a surrogate pair is no text.
+  /// Rejects unpaired surrogates.
   private String whole(StringBuilder text) throws MalformedBodyException {
     for (int i = 0; i < text.length(); i++) {
       char unit = text.charAt(i);
@@ -239,7 +238,7 @@ final class JsonReader {
     return text.toString();
   }
 
-  /// Passes over a value, whatever it is.
+  /// Skips a value of any type.
   void skip() throws MalformedBodyException {
     switch (peek()) {
       case OBJECT -> {
@@ -269,7 +268,7 @@ final class JsonReader {
     at++;
   }
 
-  /// The next byte that is no blank.
+  /// Skips whitespace and peeks at the next byte.
   private byte next() throws MalformedBodyException {
     while (at < bytes.length && isBlank(bytes[at])) {
       at++;

@@ -1,6 +1,6 @@
 package io.kvorum.node.server.gateway;
 
-/// A request body that is not the JSON of its message. The text is for the client.
+/// A request body that is not valid JSON for its message type. The text is sent to the client.
 final class MalformedBodyException extends Exception {
   private static final long serialVersionUID = 1L;
 

@@ -15,17 +15,17 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Reads messages from their JSON, by protobuf's mapping: fields by either name, 64-bit numbers as
-/// strings or numbers, enums by name or number, bytes in either base64. Unknown fields are passed
-/// over.
+/// Parses messages by protobuf's JSON mapping: fields by proto or JSON name, 64-bit numbers as
+/// strings or numbers, enums by name or number, bytes in standard or URL-safe base64. Unknown
+/// fields are ignored.
 final class MessageReader {
 
-  /// Longer than any number of a field, whichever way it is written.
+  /// Longer than any valid number, in any notation.
   private static final int MAX_NUMBER_LENGTH = 40;
 
   private static final BigInteger TWO_TO_64 = BigInteger.ONE.shiftLeft(64);
 
-  /// The fields of a message by both their names.
+  /// The fields of each message type, by proto name and by JSON name.
   private static final Map<Descriptor, Map<String, FieldDescriptor>> FIELDS =
       new ConcurrentHashMap<>();
 
@@ -35,7 +35,7 @@ final class MessageReader {
     json = new JsonReader(bytes);
   }
 
-  /// The message of a prototype's kind that the bytes say.
+  /// Parses a message of the prototype's type.
   static <M extends Message> M read(byte[] bytes, M prototype) throws MalformedBodyException {
     Message.Builder builder = prototype.newBuilderForType();
     new MessageReader(bytes).message(builder);
@@ -176,7 +176,7 @@ final class MessageReader {
         };
     try {
       BigDecimal number = new BigDecimal(text.length() > MAX_NUMBER_LENGTH ? "" : text);
-      // Beyond this exponent it is no 64-bit number, and writing it out would cost memory.
+      // Too large for 64 bits, and expanding the exponent would cost memory.
       if (number.precision() - (long) number.scale() > MAX_NUMBER_LENGTH) {
         throw invalid(field);
       }

@@ -12,13 +12,13 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 
-/// Writes messages as JSON in etcd's form: the fields' own names, nothing for zero values, 64-bit
-/// numbers as strings, enums by name, bytes in base64.
+/// Writes messages as JSON in etcd's format: proto field names, zero values omitted, 64-bit numbers
+/// as strings, enums by name, bytes in base64.
 final class MessageWriter {
 
   private final ByteString.Output out = ByteString.newOutput();
 
-  /// The message alone.
+  /// Writes the message without a wrapper.
   static ByteString write(Message message) {
     var writer = new MessageWriter();
     writer.message(message);
@@ -34,7 +34,7 @@ final class MessageWriter {
     return writer.out.toByteString();
   }
 
-  /// A text in quotes.
+  /// Returns the text as a JSON string.
   static String quoted(String text) {
     var quoted = new StringBuilder("\"");
     for (int i = 0; i < text.length(); i++) {
@@ -116,7 +116,7 @@ final class MessageWriter {
     out.write('"');
   }
 
-  /// A number that this version has no name for stays a number.
+  /// An enum value that this version does not know is written as a number.
   private void enumValue(EnumValueDescriptor value) {
     if (value.getIndex() < 0) {
       ascii(Integer.toString(value.getNumber()));

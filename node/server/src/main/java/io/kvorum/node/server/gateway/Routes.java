@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Which path calls which method.
+/// Maps paths to gRPC methods.
 final class Routes {
 
   private static final String PREFIX = "/v3/";
@@ -25,12 +25,12 @@ final class Routes {
     return Map.copyOf(methods);
   }
 
-  /// Whether a path is the gateway's, be there a method or not.
+  /// Whether a path has a gateway prefix, even if it matches no method.
   static boolean isUnder(String path) {
     return path.startsWith(PREFIX) || path.startsWith(OLD_PREFIX);
   }
 
-  /// The full name of the method that a path calls; null if it calls none.
+  /// Returns the full name of the method for a path, or null if there is none.
   static @Nullable String method(String path) {
     return METHODS.get(
         path.startsWith(OLD_PREFIX) ? PREFIX + path.substring(OLD_PREFIX.length()) : path);

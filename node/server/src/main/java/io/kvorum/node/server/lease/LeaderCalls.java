@@ -9,9 +9,9 @@ public interface LeaderCalls {
 
   CompletableFuture<TimeToLive> timeToLive(long leaderId, long leaseId);
 
-  /// What is left of a lease.
+  /// A lease's remaining and granted TTL.
   ///
-  /// @param leftSeconds -1 when there is no such lease
+  /// @param leftSeconds -1 if there is no such lease
   record TimeToLive(long leftSeconds, long grantedSeconds) {
     public static final TimeToLive NONE = new TimeToLive(-1, 0);
   }

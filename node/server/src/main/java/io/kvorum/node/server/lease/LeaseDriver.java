@@ -67,14 +67,15 @@ public final class LeaseDriver {
     }
   }
 
-  /// While auth is enabled, a revocation that is nobody's would be refused.
+  /// Proposes revocations as the cluster, because anonymous ones are rejected while auth is
+  /// enabled.
   private Command proposed(Command command) {
     return command instanceof Command.LeaseRevoke && backend.accounts().enabled()
         ? new Command.OnBehalf(Identity.CLUSTER, command)
         : command;
   }
 
-  /// Nobody waits: what did not come about is due again.
+  /// Ignores the answer. A failed proposal becomes due again.
   private static final class Forgotten extends PendingCall {
     @Override
     protected void answered(Answer answer) {}

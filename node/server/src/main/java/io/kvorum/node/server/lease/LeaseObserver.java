@@ -8,7 +8,7 @@ import io.kvorum.node.server.stage.StateObserver;
 import io.kvorum.node.server.status.MemberCounters;
 import java.util.concurrent.TimeUnit;
 
-/// Tells the lessor which leases come and go, and counts them.
+/// Reports granted and revoked leases to the lessor, and counts them.
 public final class LeaseObserver implements StateObserver {
   private final Lessor lessor;
   private final MemberCounters counters;

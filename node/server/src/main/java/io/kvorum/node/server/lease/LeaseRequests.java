@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 /// When the lessor is not sure that it still leads, a quorum confirms it before the client gets a
 /// response.
 public final class LeaseRequests {
-  /// Between attempts to reach a leader.
+  /// The delay between attempts to reach a leader.
   private static final long RETRY_MILLIS = 50;
 
   private final Backend backend;
@@ -46,8 +46,8 @@ public final class LeaseRequests {
     this.timeoutMillis = timeoutMillis;
   }
 
-  /// Renews a lease for a client of this member: the seconds it has from now on, 0 if it does not
-  /// exist.
+  /// Renews a lease for a client of this member. Returns the new TTL in seconds, or 0 if the lease
+  /// does not exist.
   CompletableFuture<Long> renew(long id) {
     return onLeader(() -> renewHere(id), leader -> leaderCalls.renew(leader, id));
   }
@@ -56,7 +56,7 @@ public final class LeaseRequests {
     return onLeader(() -> timeToLiveHere(id), leader -> leaderCalls.timeToLive(leader, id));
   }
 
-  /// Tries until the deadline: the leader may be changing.
+  /// Runs a call on the leader. Retries until the deadline, because the leader may be changing.
   private <T> CompletableFuture<T> onLeader(
       Supplier<CompletableFuture<T>> here, LongFunction<CompletableFuture<T>> there) {
     var result = new CompletableFuture<T>();
@@ -134,8 +134,8 @@ public final class LeaseRequests {
     };
   }
 
-  /// Completes when the log says that all of the lease's time is left; if that fails another
-  /// attempt is worth while. Another leader must not do it for this one: it may count already.
+  /// Resets the lease's checkpoint in the log to the full TTL. A failure is retryable. The proposal
+  /// is valid only in this term, because a later leader may already be counting down.
   private CompletableFuture<Boolean> noteTakenBack(long id, long term) {
     var done = new CompletableFuture<Boolean>();
     var call =
@@ -149,7 +149,7 @@ public final class LeaseRequests {
             }
           }
         };
-    // On the loop it comes behind a note that a tick there is just about to propose.
+    // Propose on the loop, so that this follows a checkpoint that a tick is about to propose.
     raftStage
         .loop()
         .execute(() ->

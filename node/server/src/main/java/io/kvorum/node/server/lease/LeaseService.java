@@ -47,8 +47,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The Lease service: grant, revoke, keep-alive, time to live and list.
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
-  /// Every member keeps all leases in memory, some 200 bytes each: too many would end all of them,
-  /// and again at each start.
+  /// Every member keeps all leases in memory, about 200 bytes each. Too many would crash all
+  /// members, and again after each restart.
   private static final long MAX_LEASES = Runtime.getRuntime().maxMemory() / 1_024;
 
   private final Backend backend;
@@ -146,7 +146,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 home());
   }
 
-  /// What is left of a lease, and its keys if they are asked for: those this member reads itself.
+  /// Returns a lease's remaining TTL and, if requested, its keys. The keys are read locally.
   private final class TimeToLiveRead extends ViewRead<LeaseTimeToLiveResponse> {
     private final LeaseTimeToLiveRequest request;
     private TimeToLive found = TimeToLive.NONE;
@@ -216,7 +216,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
     ClientIdentity caller = ClientIdentity.Credentials.current().caller();
     ReadView view = backend.retainView();
-    // There may be any number of leases and of keys that hang on them.
+    // There may be any number of leases and attached keys.
     boolean offered =
         backend.offerSlowRead(() -> {
           try (view) {
@@ -244,7 +244,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     client.onCompleted();
   }
 
-  /// Who lists leases must be able to read every key that hangs on one.
+  /// Listing leases requires read permission for every attached key.
   private static @Nullable AuthRefusal refusalOfList(Access access, ReadView view) {
     if (access.root() == null) {
       return null;
@@ -264,8 +264,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     return stream;
   }
 
-  /// One client's stream of renewals: one at a time. The next is read when the answer to the one
-  /// before has found room, so a client that never reads can't make this side pile up answers.
+  /// One client's keep-alive stream, served one request at a time. The next request is read only
+  /// when the connection has room, so a client that never reads cannot pile up responses.
   private final class KeepAlives implements StreamObserver<LeaseKeepAliveRequest> {
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
     private final EventExecutor home = home();
@@ -322,7 +322,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
               home);
     }
 
-    /// Renewing a lease keeps its keys, which is a way to write them.
+    /// Renewing a lease keeps its keys alive, so it requires write permission for them.
     private @Nullable ApiError refusal(long id) {
       if (!backend.accounts().enabled()) {
         return null;

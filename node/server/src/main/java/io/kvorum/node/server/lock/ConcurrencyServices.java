@@ -8,8 +8,7 @@ import io.kvorum.node.server.lease.LeaseService;
 import io.kvorum.node.server.watch.WatchHub;
 import java.util.List;
 
-/// The services that clients agree by on who holds what. They do nothing that a client could not do
-/// with keys, leases and watches.
+/// The Lock and Election services. They use only keys, leases and watches, as a client could.
 public final class ConcurrencyServices {
   private final List<BindableService> services;
 

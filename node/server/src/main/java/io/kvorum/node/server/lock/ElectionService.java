@@ -21,8 +21,8 @@ import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.runtime.rpc.ApiError;
 
-/// Elections: who has the oldest key under a name leads, as long as its lease lives, and the key's
-/// value is what it says of itself.
+/// The Election service. The owner of the oldest key under a name is the leader while its lease
+/// lives. The key's value is the leader's proclaimed value.
 final class ElectionService extends ElectionGrpc.ElectionImplBase {
   private final LocalKvClient.Parts parts;
   private final WaitingCalls calls;

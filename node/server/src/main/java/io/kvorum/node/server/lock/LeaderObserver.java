@@ -10,8 +10,8 @@ import io.kvorum.node.proto.mvcc.KeyValue;
 import io.kvorum.node.server.watch.LocalWatch;
 import java.util.Optional;
 
-/// Tells one client who leads in an election, and each time that changes or the leader says
-/// something new. Never ends by itself.
+/// Streams an election's leader to one client, and every change of leader or value. It runs until
+/// it is interrupted.
 final class LeaderObserver {
   private final LocalKvClient store;
   private final WaitQueue contest;
@@ -37,7 +37,7 @@ final class LeaderObserver {
     }
   }
 
-  /// Waits for the first leader after a revision; there is none if the history from there ends.
+  /// Waits for the first leader after a revision. Returns empty if the watch is cancelled.
   private Optional<LeaderResponse> awaitLeader(long revision) throws InterruptedException {
     try (LocalWatch watch = store.watch(contest.prefix(), contest.prefixEnd(), revision + 1)) {
       for (WatchResponse response = watch.take();
@@ -55,7 +55,7 @@ final class LeaderObserver {
     }
   }
 
-  /// Tells of a leader until its key is gone, or the history of it.
+  /// Streams a leader's values until its key is deleted or the watch is cancelled.
   private void follow(LeaderResponse leader) throws InterruptedException {
     client.send(leader);
     long next = leader.getHeader().getRevision() + 1;

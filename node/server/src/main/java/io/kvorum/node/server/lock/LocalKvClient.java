@@ -31,20 +31,20 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
-/// The store as the caller of one call may use it, for a thread that can wait. What fails, or is
-/// not allowed to the caller, ends with a [StatusRuntimeException].
+/// A blocking client of the local store, with the permissions of one call's caller. Failures throw
+/// [StatusRuntimeException].
 ///
-/// Its text is what a client would get, its code is Unknown, as etcd's services put it on the wire;
-/// only what may be tried again elsewhere still says so.
+/// The exception has the usual text but the code Unknown, as in etcd's lock and election services.
+/// Only Unavailable is kept, so that clients retry on another member.
 final class LocalKvClient {
   private final Parts parts;
   private final Context context = Context.current();
   private final EventExecutor home;
 
-  /// What it is made of.
+  /// The services that the client calls.
   record Parts(Backend backend, KvService keys, LeaseService leases, WatchHub hub) {}
 
-  /// For the call that is being handled, on its event loop.
+  /// Creates a client for the current call. Must run on the call's event loop.
   LocalKvClient(Parts parts) {
     this.parts = parts;
     EventExecutor current = ThreadExecutorMap.currentExecutor();
@@ -55,7 +55,7 @@ final class LocalKvClient {
     return await(client -> parts.keys().txn(request, client));
   }
 
-  /// A read changes nothing: it is given up when the thread is interrupted.
+  /// Reads a range. Reads have no side effects, so this one is interruptible.
   RangeResponse range(RangeRequest request) throws InterruptedException {
     try {
       return this.<RangeResponse>begin(client -> parts.keys().range(request, client)).get();
@@ -69,7 +69,7 @@ final class LocalKvClient {
     return await(client -> parts.keys().deleteRange(request, client));
   }
 
-  /// Makes a change that nobody waits for: should it fail, the end of a lease makes up for it.
+  /// Submits a change without waiting. If it fails, the lease's expiry cleans up.
   void leave(TxnRequest request) {
     if (!home.isShuttingDown()) {
       StreamObserver<TxnResponse> nobody = new Answered<>(new CompletableFuture<>());
@@ -77,7 +77,7 @@ final class LocalKvClient {
     }
   }
 
-  /// Grants a lease that nobody renews.
+  /// Grants a lease that is never renewed.
   long grant(long ttlSeconds) {
     var request = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
     LeaseGrantResponse granted = await(client -> parts.leases().leaseGrant(request, client));
@@ -97,8 +97,7 @@ final class LocalKvClient {
     return new LocalWatch(parts.hub(), caller, range, fromRevision);
   }
 
-  /// Makes the call, and waits for its end even when the thread is interrupted: a change that may
-  /// have happened is never left alone.
+  /// Makes the call and waits uninterruptibly, so that the outcome of a change is never lost.
   private <T> T await(Consumer<StreamObserver<T>> call) {
     try {
       return begin(call).join();

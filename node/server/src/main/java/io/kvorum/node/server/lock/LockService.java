@@ -14,7 +14,7 @@ import io.kvorum.node.proto.lock.UnlockRequest;
 import io.kvorum.node.proto.lock.UnlockResponse;
 import io.kvorum.node.runtime.rpc.ApiError;
 
-/// Locks: who has the oldest key under a name holds the lock, as long as its lease lives.
+/// The Lock service. The owner of the oldest key under a name holds the lock while its lease lives.
 final class LockService extends LockGrpc.LockImplBase {
   private final LocalKvClient.Parts parts;
   private final WaitingCalls calls;

@@ -18,10 +18,10 @@ import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import io.kvorum.node.server.watch.LocalWatch;
 
-/// Those who want what has one name: each has a key under `<name>/`, named by its lease, and the
-/// key that was created first has it.
+/// The queue for one lock or election. Each waiter has a key under `<name>/`, named after its
+/// lease. The oldest key is the owner.
 final class WaitQueue {
-  /// The smallest byte after the `/` that keys have behind the name.
+  /// The byte after `/`, which ends the prefix range.
   private static final char BEHIND_SLASH = '/' + 1;
 
   private final LocalKvClient store;
@@ -42,7 +42,7 @@ final class WaitQueue {
     return prefixEnd;
   }
 
-  /// The key of who has the lease: the id in hexadecimal, with a sign as Go writes it.
+  /// Returns the key for a lease: its id in signed hexadecimal, as Go formats it.
   ByteString key(long lease) {
     String id = lease < 0 ? "-" + Long.toHexString(-lease) : Long.toHexString(lease);
     return prefix.concat(ByteString.copyFromUtf8(id));
@@ -84,7 +84,7 @@ final class WaitQueue {
         .build();
   }
 
-  /// When the key was created that a transaction of [#entering] put or found.
+  /// Returns the create revision of the key that an [#entering] transaction put or found.
   static long created(TxnResponse entered) {
     return entered.getSucceeded()
         ? entered.getHeader().getRevision()
@@ -105,9 +105,8 @@ final class WaitQueue {
         .setLimit(1);
   }
 
-  /// Waits until no key that was created before the given one is left. Of several that stand before
-  /// it, only the last is watched: so the end of one wakes one. Who does not wait to the end gives
-  /// the key back.
+  /// Waits until all keys older than the given one are deleted. It watches only the direct
+  /// predecessor, so a deletion wakes one waiter. If the wait fails, it deletes the given key.
   void awaitTurn(ByteString key, long createRevision) throws InterruptedException {
     boolean done = false;
     try {
@@ -130,7 +129,7 @@ final class WaitQueue {
     }
   }
 
-  /// Waits until a key that was seen at a revision is deleted, or the history since is compacted.
+  /// Waits until a key seen at a revision is deleted, or the watch is cancelled by a compaction.
   private void awaitEnd(KeyValue seen, long revision) throws InterruptedException {
     try (LocalWatch watch = store.watch(seen.getKey(), ByteString.EMPTY, revision + 1)) {
       boolean ended;

@@ -9,8 +9,8 @@ import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.OpenStreams;
 import java.util.concurrent.Semaphore;
 
-/// Calls that may wait for long, each on a virtual thread of its own, which is interrupted when the
-/// client goes away.
+/// Runs long-blocking calls, each on its own virtual thread. The thread is interrupted when the
+/// client cancels.
 final class WaitingCalls {
   /// A call that waits holds a stack, a watch and its request: a few kilobytes.
   private static final int MAX_CALLS = 10_000;
@@ -22,13 +22,13 @@ final class WaitingCalls {
     this.streams = streams;
   }
 
-  /// What a call does with its time. A [StatusRuntimeException] is its answer.
+  /// The body of a call. A [StatusRuntimeException] becomes its status.
   @FunctionalInterface
   interface Work {
     void run() throws InterruptedException;
   }
 
-  /// What a call answers.
+  /// Computes the response of a unary call.
   @FunctionalInterface
   interface Answer<T> {
     T get() throws InterruptedException;
@@ -57,7 +57,7 @@ final class WaitingCalls {
     private final Thread thread;
     private Runnable unregister = () -> {};
 
-    /// What the client is told if the call is ended from outside.
+    /// The status that the client gets if the call is ended from outside.
     private volatile Status end = Status.CANCELLED;
 
     Running(StreamObserver<?> client, Work work) {
@@ -102,7 +102,7 @@ final class WaitingCalls {
     }
   }
 
-  /// A client that went away gets nothing, and is no error.
+  /// Whether the client is still waiting. A cancelled call gets no response and is not an error.
   private static boolean isOpen(StreamObserver<?> client) {
     return !(client instanceof ServerCallStreamObserver<?> call && call.isCancelled());
   }

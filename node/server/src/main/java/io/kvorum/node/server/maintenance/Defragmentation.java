@@ -21,13 +21,13 @@ public final class Defragmentation {
   private final List<UnaryCall<?>> waiting = new ArrayList<>();
   private boolean running;
 
-  /// @param defragment returns when all files have been written anew
+  /// @param defragment blocks until all files are rewritten
   public Defragmentation(Runnable defragment, MemberCounters counters) {
     this.defragment = defragment;
     this.counters = counters;
   }
 
-  /// Answers the call once a run that begins from now on has ended.
+  /// Answers the call when the next run to start has finished.
   void request(UnaryCall<?> call) {
     synchronized (this) {
       if (waiting.size() < MAX_WAITING) {
@@ -56,7 +56,7 @@ public final class Defragmentation {
     return calls;
   }
 
-  /// A failing store has already told the member, which stops.
+  /// Runs one defragmentation. The store itself reports a failure, which stops the member.
   private Answer defragmented() {
     counters.defragmenting.increment();
     try {

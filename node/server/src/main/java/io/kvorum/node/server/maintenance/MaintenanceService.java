@@ -61,12 +61,12 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     backups = new Backups(storageVersion(apiVersion), backend.counters().backups);
   }
 
-  /// The release whose layout backups have: the first one of the API's minor.
+  /// The storage version of backups: the API's major.minor with patch 0.
   private static String storageVersion(String apiVersion) {
     return apiVersion.substring(0, apiVersion.lastIndexOf('.')) + ".0";
   }
 
-  /// The state of this member as it is now, without a quorum.
+  /// Streams this member's current state. It needs no quorum.
   @Override
   public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> client) {
     backups.send(backend.retainView(), (ServerCallStreamObserver<SnapshotResponse>) client);
@@ -83,7 +83,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         });
   }
 
-  /// Reads behind a barrier what the cluster has announced, and announces or recalls.
+  /// Reads the downgrade state linearizably, then validates, enables or cancels the downgrade.
   @Override
   public void downgrade(DowngradeRequest request, StreamObserver<DowngradeResponse> client) {
     backend.submit(

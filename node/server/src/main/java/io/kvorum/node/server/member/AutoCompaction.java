@@ -11,32 +11,32 @@ import java.util.OptionalLong;
 /// Every member tracks the revisions, so that a new leader continues where the old one stopped.
 sealed interface AutoCompaction {
 
-  /// How often it wants to be called.
+  /// The interval between calls of [#step].
   Duration pace();
 
-  /// Takes note of the revision, and says which one to compact to now, if any.
+  /// Records the current revision and returns the revision to compact to, if any.
   ///
-  /// @param mayCompact whether this member leads and no compaction of its own is under way
+  /// @param mayCompact whether this member is the leader and has no compaction in flight
   OptionalLong step(long nowNanos, long revision, boolean mayCompact);
 
-  /// A compaction to this revision was done, or had been done by somebody else.
+  /// Records that the store is compacted to this revision, by this member or by someone else.
   void compacted(long nowNanos, long revision);
 
-  /// Keeps what was current within a period: compacts for the first time when one has passed, then
-  /// once a period or an hour, whichever is shorter, to the revision of one period ago.
+  /// Retains one period of history. It first compacts after one period, then every period or hour,
+  /// whichever is shorter, to the revision of one period ago.
   final class Periodic implements AutoCompaction {
 
     private static final Duration LONGEST_INTERVAL = Duration.ofHours(1);
     private static final int STEPS_AN_INTERVAL = 10;
 
-    /// Below this a timer would do nothing else.
+    /// A lower bound, so that a tiny period does not keep the timer busy.
     private static final Duration SHORTEST_PACE = Duration.ofMillis(100);
 
     private final Duration period;
     private final Duration interval;
     private final Duration pace;
 
-    /// Invariant: the first is of one period ago, or of the beginning.
+    /// Invariant: the first is the revision of one period ago, or at start if that is later.
     private final Deque<Long> revisions = new ArrayDeque<>();
 
     private final long kept;
@@ -80,7 +80,7 @@ sealed interface AutoCompaction {
     }
   }
 
-  /// Keeps the newest revisions: looks every five minutes.
+  /// Retains a number of revisions. It checks every five minutes.
   final class Revisions implements AutoCompaction {
 
     private static final Duration PACE = Duration.ofMinutes(5);

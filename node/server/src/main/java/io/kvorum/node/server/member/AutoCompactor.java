@@ -24,7 +24,7 @@ final class AutoCompactor {
     this.compaction = compaction;
   }
 
-  /// Starts, unless everything is to be kept.
+  /// Starts the compactor, unless all history is retained.
   static void start(Retention retention, MemberBackend backend, EventLoop loop) {
     switch (retention) {
       case Retention.Everything _ -> {}

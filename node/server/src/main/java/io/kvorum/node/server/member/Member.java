@@ -9,30 +9,30 @@ import java.io.IOException;
 
 /// A running member: log, state, consensus, peers and the services clients call.
 public interface Member {
-  /// What this member knows about itself.
+  /// Returns the member's local status.
   LocalStatus status();
 
-  /// Stops the member and its client front. Graceful: hands leadership over and lets what is in
-  /// flight end first. Blocks until everything is closed; a second call does nothing.
+  /// Stops the member and its client ports. A graceful stop first transfers leadership and drains
+  /// requests in flight. Blocks until everything is closed. A second call does nothing.
   void close(boolean graceful);
 
   /// How a member starts.
   interface Start {
-    /// Begins, beside the caller, what takes long and every start needs. What fails there fails
-    /// again in `start`, and is told there.
+    /// Starts slow initialization in the background. If it fails, `start` fails the same way and
+    /// reports it.
     default Preparation prepare() {
       return () -> {};
     }
 
-    /// Opens log and state, starts the stages, serves its peers, and returns; the client front is
-    /// opened by the member itself, once it has published itself to the cluster.
+    /// Opens the log and state, starts the stages and the peer service, and returns. The member
+    /// opens the client ports later, once it has published its attributes.
     ///
     /// @param port closed by the member
     Member start(MemberConfig config, PeerPort port, ClientFront front, MemberEvents events)
         throws IOException;
   }
 
-  /// Work under way. Closing waits for its end: a process that stopped amid it would leave files.
+  /// Background initialization. Closing waits for it, because an exit halfway would leave files.
   interface Preparation extends AutoCloseable {
     @Override
     void close();

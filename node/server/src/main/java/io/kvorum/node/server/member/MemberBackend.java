@@ -57,10 +57,10 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   private volatile int pending;
   private volatile boolean draining;
 
-  /// What the backend gives access to.
+  /// The parts behind the backend.
   ///
   /// @param cluster the members as of the last batch
-  /// @param appliedIndex of the last batch
+  /// @param appliedIndex the index of the last batch
   record Parts(
       RaftStage raftStage,
       LatestView views,
@@ -82,13 +82,14 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
             this::featureLevel);
   }
 
-  /// Commands that not all members can carry out yet. In a new cluster that is a moment after the
-  /// last member has come up; while one runs an older version, the client is told so in the end.
+  /// Holds commands until the cluster's feature level supports them. A new cluster reaches its
+  /// level shortly after the last member starts. If a member runs an older version, the wait times
+  /// out and the client gets an error.
   StateWaiters featureLevels() {
     return featureLevels;
   }
 
-  /// Takes over what the replica knows; on the Raft loop.
+  /// Publishes the replica's state. Runs on the Raft loop.
   void publish(Replica replica) {
     Leadership now = replica.leadership();
     if (now.term() != leader.term() || now.leader().value() != leader.memberId()) {
@@ -248,7 +249,7 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
           parts.appliedIndex().getAsLong(),
           view.revision(),
           view.compactRevision(),
-          // What is in use may lie compressed on the disk; nobody expects a part above the whole.
+          // Data is compressed on disk, but clients expect dbSize to be at least dbSizeInUse.
           Math.max(bytesOnDisk(), view.bytesInUse()),
           view.bytesInUse(),
           quotaBytes() == Long.MAX_VALUE ? 0 : quotaBytes(),

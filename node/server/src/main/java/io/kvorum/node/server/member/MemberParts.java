@@ -83,7 +83,7 @@ import java.util.stream.Stream;
 /// connections run on the event loops of the client ports.
 final class MemberParts {
 
-  /// Large ranges and hashes at the same time; each occupies a core.
+  /// How many large ranges and hashes run at once. Each occupies a core.
   private static final int SLOW_READERS = 2;
 
   private static final int MAX_WAITING_SLOW_READS = 1_000;
@@ -91,12 +91,13 @@ final class MemberParts {
   /// A learner or follower that is a few seconds behind at full load is not sent a snapshot.
   private static final int MAX_PENDING_REQUESTS = 20_000;
 
-  /// What proposals may hold that wait: they stand once more in the log's memory and in messages.
+  /// Pending proposals may use one part in this many of the heap. The log's cache and messages hold
+  /// further copies.
   private static final int PENDING_SHARE_OF_HEAP = 8;
 
   private static final int MAX_UNAPPLIED_ENTRIES = 20_000;
 
-  /// How long a connection must have held to count as healthy in membership changes.
+  /// How long a connection must be up to count as healthy for membership changes.
   private static final int HEALTH_MILLIS = 5_000;
 
   private static final int FRAGMENT_OVERHEAD_BYTES = 512 << 10;
@@ -342,7 +343,7 @@ final class MemberParts {
         new Replica.Ports(new StagePorts(), network.outbox(), raftStage.answers(), events));
   }
 
-  /// The level that the member publishes. The cluster rises to the lowest of its members'.
+  /// The feature level that this member publishes. The cluster uses the minimum of all members.
   private static int offeredFeatureLevel(int limit) {
     return limit == 0
         ? KvStateMachine.MAX_FEATURE_LEVEL
@@ -394,7 +395,7 @@ final class MemberParts {
 
   // ---- Between the parts
 
-  /// The ports of the replica.
+  /// Connects the replica to the other stages.
   private final class StagePorts implements Stages {
     @Override
     public void log(LogWork work) {
@@ -412,7 +413,7 @@ final class MemberParts {
     }
   }
 
-  /// Passes what the apply stage tells on to stages that are made after it.
+  /// Forwards the apply stage's events to stages that are created after it.
   private final class Observers implements StateObserver {
     @Override
     public void applied(io.kvorum.node.core.kv.apply.Applied applied) {
@@ -433,7 +434,7 @@ final class MemberParts {
     }
   }
 
-  /// Where log and state meet when a snapshot replaces both.
+  /// Coordinates the log and the state when a snapshot replaces both.
   private final class Restores implements LogStage.Restores {
     @Override
     public CompletableFuture<?> restored(Snapshot snapshot) {

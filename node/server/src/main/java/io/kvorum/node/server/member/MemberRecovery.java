@@ -30,7 +30,7 @@ final class MemberRecovery {
 
   private MemberRecovery() {}
 
-  /// What a member starts with.
+  /// The recovered log and state.
   record Recovered(DiskLog log, Restored restored, Cluster cluster, int featureLevel) {}
 
   static Recovered recover(MemberConfig config, StateHolder stateHolder) {

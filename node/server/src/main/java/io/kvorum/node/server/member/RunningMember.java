@@ -29,11 +29,11 @@ import org.slf4j.LoggerFactory;
 public final class RunningMember implements Member {
   private static final Logger LOG = LoggerFactory.getLogger(RunningMember.class);
 
-  /// A member that can't reach a quorum at its start opens its port after this time all the same,
-  /// for local reads and for its status.
+  /// A member that cannot reach a quorum at start still opens its ports after this time, for
+  /// serializable reads and status.
   private static final long OPEN_ANYWAY_MILLIS = 5_000;
 
-  /// How often expired tokens are forgotten.
+  /// How often expired tokens are dropped.
   private static final long SWEEP_MILLIS = 1_000;
 
   private static final long DRAIN_MILLIS = 5_000;
@@ -154,8 +154,7 @@ public final class RunningMember implements Member {
     }
   }
 
-  /// Ends the streams of clients that insist on a leader once there has been none for three
-  /// election timeouts.
+  /// Ends the streams that require a leader after three election timeouts without one.
   private final class LeaderWatch {
     private int leaderlessTicks;
 
@@ -181,7 +180,7 @@ public final class RunningMember implements Member {
     }
   }
 
-  /// Follows what the replica tells; on the Raft loop.
+  /// Handles the replica's events, on the Raft loop.
   private final class ReplicaListener implements ReplicaEvents {
     private long leading;
     private MemberId leader = MemberId.NONE;
@@ -204,7 +203,7 @@ public final class RunningMember implements Member {
       }
     }
 
-    /// In etcd's words, which people look for in logs.
+    /// Logs etcd's exact messages, which people search for.
     private void tell(MemberId next, long term) {
       if (next.isNone()) {
         LOG.info("raft.node: {} lost leader {} at term {}", self, leader, term);
@@ -225,8 +224,8 @@ public final class RunningMember implements Member {
       parts.comparison.beforeServing(RunningMember.this::openFront);
     }
 
-    /// The others must still hear from this member that it knows, and it may have been asked by one
-    /// of its own clients: it stops a moment later.
+    /// Stops after a delay. Peers still need this member's acknowledgement, and one of its own
+    /// clients may be waiting for the response to the removal.
     @Override
     public void removed() {
       long millis = (long) config.timing().electionTicks() * config.timing().tickMillis();
@@ -238,7 +237,7 @@ public final class RunningMember implements Member {
     }
   }
 
-  // ---- End
+  // ---- Stop
 
   private void removed() {
     stop(new StopReason.Removed());
@@ -275,7 +274,7 @@ public final class RunningMember implements Member {
     parts.close(graceful);
   }
 
-  /// Lets another member lead first, so that clients hardly notice.
+  /// Transfers leadership before the stop, so that clients hardly notice.
   private void handOver() {
     parts.raftStage.post(Replica::maybeHandOver);
     long electionMillis = (long) config.timing().electionTicks() * config.timing().tickMillis();

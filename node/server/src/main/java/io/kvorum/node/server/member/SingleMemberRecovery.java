@@ -27,10 +27,10 @@ final class SingleMemberRecovery {
 
   private static final Logger LOG = LoggerFactory.getLogger(SingleMemberRecovery.class);
 
-  /// How long one other member is waited for.
+  /// How long to wait for each other member.
   private static final long TIMEOUT_MILLIS = 2_000;
 
-  /// Of the log, at a time.
+  /// How much of the log is read at a time.
   private static final long READ_BYTES = 8 << 20;
 
   private final MemberConfig config;
@@ -41,9 +41,9 @@ final class SingleMemberRecovery {
     this.log = log;
   }
 
-  /// Writes what makes it the only one, and returns the hard state to start with.
+  /// Appends the removal of all other members, and returns the hard state to start with.
   ///
-  /// @param applied the last entry that the state holds, and the cluster is of
+  /// @param applied the applied index of the state and of `cluster`
   HardState claim(long applied, Cluster cluster, HardState before) {
     var self = new MemberId(config.identity().memberId());
     for (MemberRecord member : cluster.members().values()) {

@@ -40,7 +40,7 @@ public final class StopReasons {
     return new StopReason.Defect(failure);
   }
 
-  /// What the installation lacks, if that is the cause of a failure: a native library or a class.
+  /// Returns a start failure if the cause is a missing native library or class.
   public static Optional<StartFailure> ofInstallation(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof UnsatisfiedLinkError || cause instanceof ClassNotFoundException) {
@@ -54,7 +54,7 @@ public final class StopReasons {
     return Optional.empty();
   }
 
-  /// Whether what is damaged is the log, and not the state.
+  /// Whether the damage is in the log rather than the state.
   public static boolean isOfTheLog(Throwable damage) {
     return damage instanceof DamagedLogException || damage instanceof LostEntriesException;
   }
@@ -75,7 +75,7 @@ public final class StopReasons {
     };
   }
 
-  /// A failure while the member starts, with the exit code that tells it.
+  /// Converts a failure during start to one with an exit code.
   static StartFailure atStart(RuntimeException failure) {
     if (failure instanceof StartFailure known) {
       return known;

@@ -1,9 +1,9 @@
 package io.kvorum.node.server.metrics;
 
-/// Hears how health questions were answered, for the metrics.
+/// Receives the results of health checks, for the metrics.
 public interface HealthCounts {
 
-  /// `/health` was asked.
+  /// Counts one `/health` request.
   void health(boolean healthy);
 
   /// One check of `/livez` or `/readyz` was run; `type` is `livez` or `readyz`.

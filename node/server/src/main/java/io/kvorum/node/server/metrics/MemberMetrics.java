@@ -31,8 +31,8 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.ToDoubleFunction;
 
-/// The metrics of a member. What the member counts itself is read from its status when somebody
-/// scrapes; only durations are recorded as they happen, once for each batch.
+/// The metrics of a member. Counters are read from its status at scrape time. Only durations are
+/// recorded as they happen, once per batch.
 public final class MemberMetrics implements MetricsText, HealthCounts {
 
   /// Bounds of 1 ms to 8 s, doubling: those of etcd's disk histograms, which alerts rely on.
@@ -54,7 +54,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
   private final Gauge check;
   private final Counter checks;
 
-  /// Where member metrics come from: nowhere until the member is there.
+  /// The source of member metrics. There is none until the member starts.
   private sealed interface Source {
     record None() implements Source {}
 
@@ -91,12 +91,12 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     ProcessMetrics.register(registry);
   }
 
-  /// From now on the metrics of this member are shown.
+  /// Starts exporting this member's metrics.
   public void observe(LocalStatus status) {
     source.set(new Source.Running(status));
   }
 
-  /// The counter of gRPC calls, for the server to call.
+  /// The metrics that the gRPC server updates.
   public GrpcMetrics grpc() {
     return grpc;
   }
@@ -109,7 +109,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
 
   /// One batch was applied.
   ///
-  /// @param slow whether that took longer than it should
+  /// @param slow whether it exceeded the slow-apply threshold
   public void batchApplied(long nanos, boolean slow) {
     apply.observe(nanos / 1e9);
     if (slow) {
@@ -240,7 +240,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
   }
 
   private void registerTotals() {
-    // etcd reports these two as gauges; dashboards take their rate all the same.
+    // etcd reports these two as gauges, but dashboards still take their rate.
     standing(
         "etcd_server_proposals_committed_total", "Proposals committed.", Standing::committedIndex);
     standing("etcd_server_proposals_applied_total", "Proposals applied.", Standing::appliedIndex);

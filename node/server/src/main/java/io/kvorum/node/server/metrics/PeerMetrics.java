@@ -19,13 +19,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
-/// The metrics of a member's traffic with each other one, under etcd's names and labels.
+/// The metrics of the traffic with each peer, under etcd's names and labels.
 final class PeerMetrics {
 
   private final PrometheusRegistry registry;
   private final Supplier<Optional<LocalStatus>> source;
 
-  /// @param source the member, once it is there
+  /// @param source the member; empty until it starts
   PeerMetrics(PrometheusRegistry registry, Supplier<Optional<LocalStatus>> source) {
     this.registry = registry;
     this.source = source;
@@ -79,7 +79,7 @@ final class PeerMetrics {
         .register(registry);
   }
 
-  /// A count whose name does not end as the library wants that of a counter.
+  /// Registers a count as a gauge, because the library would add `_total` to a counter's name.
   private void single(
       String name, String help, String label, Function<PeerCounters, LongAdder> value) {
     GaugeWithCallback.builder()
@@ -101,7 +101,7 @@ final class PeerMetrics {
         .register(registry);
   }
 
-  /// Heartbeats go from the leader, so that only a leader has round trips.
+  /// Only the leader sends heartbeats, so only it has round-trip times.
   private MetricSnapshot roundTrips() {
     HistogramSnapshot.Builder histogram =
         HistogramSnapshot.builder()
@@ -111,7 +111,7 @@ final class PeerMetrics {
     return histogram.build();
   }
 
-  /// What a histogram shows under some labels.
+  /// Converts a histogram to a data point with the given labels.
   static HistogramSnapshot.HistogramDataPointSnapshot point(
       DurationHistogram.Read read, Labels labels) {
     double[] bounds = Arrays.copyOf(read.bounds(), read.counts().length);
@@ -123,7 +123,7 @@ final class PeerMetrics {
         .build();
   }
 
-  /// Takes the counters of one other member.
+  /// Receives the counters of one peer.
   @FunctionalInterface
   private interface Use {
     void of(String ownId, String id, PeerCounters peer);

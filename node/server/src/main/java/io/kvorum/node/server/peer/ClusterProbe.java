@@ -11,18 +11,17 @@ public interface ClusterProbe {
   /// Asks each URL once, in turn, until one answers or the deadline passes. Blocks.
   Answer ask(List<URI> peerUrls, Optional<PeerTls> tls, long deadlineMillis);
 
-  /// What came back.
+  /// The result of a probe.
   sealed interface Answer {
     /// The first member that answered.
     record Known(URI from, DescribedCluster view) implements Answer {}
 
-    /// The member has no data and is about to found this cluster.
+    /// The member has no data and is about to bootstrap this cluster.
     record Founding(long clusterId) implements Answer {}
 
-    /// Nobody answered. Silence proves nothing about a member, unless its machine said that nobody
-    /// listens there.
+    /// No member answered. That proves nothing unless the connections were refused.
     ///
-    /// @param attempts what was tried, for the log
+    /// @param attempts the failed attempts, for the log
     /// @param nobodyListens whether every URL refused the connection
     record Silent(List<String> attempts, boolean nobodyListens) implements Answer {
       public Silent {

@@ -50,7 +50,7 @@ public final class GrpcClusterProbe implements ClusterProbe {
     }
   }
 
-  /// What one URL came to.
+  /// The result for one URL.
   private sealed interface Attempt {
     record Answered(Answer answer) implements Attempt {}
 
@@ -76,8 +76,7 @@ public final class GrpcClusterProbe implements ClusterProbe {
     }
   }
 
-  /// Waits for the end of the channel: its loops close next, and it would complain to find them
-  /// gone.
+  /// Waits for the channel to terminate. Its event loops close next, and it would log errors.
   private static void close(ManagedChannel channel) {
     try {
       channel.shutdownNow().awaitTermination(CLOSE_MILLIS, TimeUnit.MILLISECONDS);
@@ -86,7 +85,7 @@ public final class GrpcClusterProbe implements ClusterProbe {
     }
   }
 
-  /// Whether the machine answered that nobody listens, which a lost packet never looks like.
+  /// Whether the connection was refused. Packet loss never causes that error.
   private static boolean refused(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof ConnectException

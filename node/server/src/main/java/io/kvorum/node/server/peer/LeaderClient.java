@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// Makes unary calls to other members, mostly to the leader on behalf of clients. They do not share
 /// connections with Raft messages.
 public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHashes {
-  /// As long as a very large state may take on a slow disk.
+  /// Enough for a very large state on a slow disk.
   private static final long HASH_MINUTES = 30;
 
   private final RaftStage raftStage;
@@ -42,13 +42,13 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
   private final PeerChannels channels;
   private final long timeoutMillis;
 
-  /// On the Raft loop.
+  /// Confined to the Raft loop.
   private final TreeMap<MemberId, Line> lines = new TreeMap<>();
 
-  /// Calls to a leader that may be asked of its successor, too. On the Raft loop.
+  /// Calls in flight that can be retried on a new leader. Confined to the Raft loop.
   private final Set<Repeatable> repeatable = new LinkedHashSet<>();
 
-  /// A call and whom it was made to. Each is itself.
+  /// A call and the leader it was sent to. Compared by identity.
   private static final class Repeatable {
     final ListenableFuture<?> reply;
     final MemberId leader;
@@ -109,8 +109,8 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
                 reply.getHash()));
   }
 
-  /// Somebody else leads, or nobody: who waits for the former leader, which may hang, need not wait
-  /// longer. A lease that is renewed through this member would otherwise end meanwhile.
+  /// Cancels calls to any former leader, which may hang. Otherwise a lease that is renewed through
+  /// this member could expire while its renewal waits.
   void follow(MemberId leader) {
     for (Repeatable call : List.copyOf(repeatable)) {
       if (!call.leader.equals(leader)) {
@@ -194,8 +194,7 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
       result.completeExceptionally(new CallFailedException(error(failure)));
     }
 
-    /// The error that the leader answered with, known by its text; anything else means that the
-    /// leader was not reached.
+    /// Recognizes the leader's error by its text. Any other failure means that it was not reached.
     private static ApiError error(Throwable failure) {
       if (failure instanceof StatusRuntimeException status) {
         String text = status.getStatus().getDescription();

@@ -10,13 +10,13 @@ import javax.net.ssl.SSLSession;
 /// every call on it fails.
 final class PeerCertificates extends ServerTransportFilter {
 
-  /// Why calls on a connection are turned away.
+  /// The reason for rejecting a connection's calls.
   static final Attributes.Key<String> REFUSAL = Attributes.Key.create("certificate-refusal");
 
   private final ServerTls tls;
   private final boolean plain;
 
-  /// @param plain whether the port takes connections without TLS, too
+  /// @param plain whether the port also accepts plaintext connections
   PeerCertificates(ServerTls tls, boolean plain) {
     this.tls = tls;
     this.plain = plain;

@@ -19,10 +19,10 @@ import java.util.concurrent.TimeUnit;
 
 /// Opens connections to other members.
 final class PeerChannels {
-  /// A connection that takes longer is tried again.
+  /// A connection attempt that takes longer is retried.
   private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 
-  /// Entries on their way in one connection: what a link of 1 GB/s holds in 8 ms.
+  /// Bytes in flight per connection: 8 ms on a link of 1 GB/s.
   private static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
 
   private static final int KEEP_ALIVE_SECONDS = 10;

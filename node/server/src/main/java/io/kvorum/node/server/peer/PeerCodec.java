@@ -153,14 +153,14 @@ final class PeerCodec {
     return members.stream().map(MemberId::value).toList();
   }
 
-  /// Reads a letter.
+  /// Decodes a message.
   ///
-  /// @throws IllegalArgumentException if it holds nothing this version knows
+  /// @throws IllegalArgumentException if it is invalid or unknown to this version
   static PeerMessage read(Letter letter) {
     try {
       return readBody(letter);
     } catch (Invariant.Violation impossible) {
-      // The sender has broken the rule, and nothing has happened here yet.
+      // The sender violated the invariant. This member's state is unaffected.
       throw new IllegalArgumentException(impossible.getMessage(), impossible);
     }
   }

@@ -25,7 +25,7 @@ final class PeerHeaders {
     return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
   }
 
-  /// The sender of a call, and whom it takes the receiver for.
+  /// The sender of a call, and the intended receiver.
   record Sender(int protocol, long clusterId, MemberId from, MemberId to, List<String> urls) {
     Sender {
       urls = List.copyOf(urls);
@@ -54,7 +54,7 @@ final class PeerHeaders {
     return headers;
   }
 
-  /// Null if the call names no sender, as one of a member that wants to join.
+  /// Returns null if the call names no sender, as when a joining member calls.
   static @Nullable Sender read(Metadata headers) {
     String protocol = headers.get(PROTOCOL_KEY);
     String cluster = headers.get(CLUSTER);
@@ -88,7 +88,7 @@ final class PeerHeaders {
     return trailers;
   }
 
-  /// The cluster that the other side is about to found, if it said so.
+  /// Returns the id of the cluster that the peer is bootstrapping, if the trailers have one.
   static OptionalLong readFounding(@Nullable Metadata trailers) {
     String text = trailers == null ? null : trailers.get(FOUNDING);
     try {
@@ -100,7 +100,7 @@ final class PeerHeaders {
     }
   }
 
-  /// Why the other side refused, if it said so.
+  /// Returns the peer's reason for the refusal, if the trailers have one.
   static @Nullable Refusal readRefusal(@Nullable Metadata trailers) {
     String text = trailers == null ? null : trailers.get(REFUSAL);
     if (text != null) {

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /// Admits a peer call only if it comes from this cluster, is addressed to this member, and has a
 /// valid certificate.
 final class PeerInterceptor implements ServerInterceptor {
-  /// As etcd says it.
+  /// The same text as in etcd.
   static final Status STRANGER = Status.NOT_FOUND.withDescription("error sender not found");
 
   static final Context.Key<Sender> SENDER = Context.key("peer");
@@ -83,7 +83,7 @@ final class PeerInterceptor implements ServerInterceptor {
     return "member " + sender.from() + " at " + address;
   }
 
-  /// Tells of a call that ends because its messages can't be read.
+  /// Logs a call that fails because its messages cannot be decoded.
   private final class Named<Q, S> extends SimpleForwardingServerCall<Q, S> {
     private final Sender sender;
 

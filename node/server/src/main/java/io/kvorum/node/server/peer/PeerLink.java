@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 final class PeerLink {
   private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 
-  /// Silence after which a connection that looks open is taken for dead. Members that live are
-  /// heard every second.
+  /// An open connection that is silent for this long is considered dead. Live members send
+  /// something every second.
   private static final long SILENCE_NANOS = 5_000_000_000L;
 
   private final RateLimitedLog refusals = new RateLimitedLog(LOG);
@@ -37,26 +37,26 @@ final class PeerLink {
   private long heardNanos;
   private boolean announced;
 
-  /// Why the member could not be reached, as it was logged last.
+  /// The connection failure that was logged last.
   private String toldFailure = "";
 
-  /// The last heartbeat that was sent, and when; 0 nanos when it is answered.
+  /// The round and send time of the last heartbeat. The time is 0 once it is answered.
   private long askedRound;
 
   private long askedNanos;
 
-  /// Who is told what becomes of the link.
+  /// Receives the link's events.
   interface Owner {
-    /// The member can be reached.
+    /// The peer is reachable.
     ///
-    /// @param keepsTerms whether the member keeps the terms of what is forwarded to it
+    /// @param keepsTerms whether the peer honours the term of forwarded proposals
     void connected(MemberId peer, boolean keepsTerms);
 
     void disconnected(MemberId peer);
 
     void unreachable(MemberId peer);
 
-    /// The other side says that this member was removed.
+    /// The peer reports that this member was removed.
     void removedSays(MemberId peer);
 
     void sent(MemberId peer, long bytes);
@@ -81,13 +81,13 @@ final class PeerLink {
         new PeerStream(loop, PeerStream.Bounds.BULK, urls, channels, headers, new LaneOwner(false));
   }
 
-  /// Opens what is not open yet.
+  /// Opens the streams that are not open yet.
   void open() {
     control.open();
     bulk.open();
   }
 
-  /// The member has called this one, so it can be reached.
+  /// Reconnects without backoff. The peer has called this member, so it is reachable.
   void hurry() {
     control.hurry();
     bulk.hurry();
@@ -125,18 +125,18 @@ final class PeerLink {
     bulk.flush();
   }
 
-  /// The other member was heard on one of its own streams.
+  /// Records that the peer sent something on one of its own streams.
   void heard(long nowNanos) {
     heardNanos = nowNanos;
   }
 
-  /// A heartbeat goes out.
+  /// Records that a heartbeat was sent.
   void asked(long round, long nowNanos) {
     askedRound = round;
     askedNanos = nowNanos;
   }
 
-  /// How long ago the heartbeat went out that is answered now; negative when that is unknown.
+  /// Returns the round-trip time of an answered heartbeat, or a negative value if it is unknown.
   long sinceAsked(long round, long nowNanos) {
     if (round != askedRound || askedNanos == 0) {
       return -1;
@@ -146,7 +146,7 @@ final class PeerLink {
     return nanos;
   }
 
-  /// Every second: shows that this member lives, and looks whether the other one does.
+  /// Sends a keep-alive and reconnects if the peer is silent. Called every second.
   void watch(long nowNanos) {
     control.sendSign();
     if (announced
@@ -177,12 +177,12 @@ final class PeerLink {
     }
   }
 
-  /// What becomes of one of the lanes. The member counts as connected while both stand: what is
-  /// sent on a lane that does not is lost.
+  /// Handles the events of one stream. The peer counts as connected only while both are open,
+  /// because messages on a closed stream are lost.
   private final class LaneOwner implements PeerStream.Owner {
     private final boolean tellsRefusals;
 
-    /// @param tellsRefusals one lane is enough for that: the other meets the same
+    /// @param tellsRefusals whether to log failures; both streams see the same ones, so one logs
     LaneOwner(boolean tellsRefusals) {
       this.tellsRefusals = tellsRefusals;
     }

@@ -64,7 +64,7 @@ public final class PeerNetwork {
     return leaderClient;
   }
 
-  /// Serves the others, and connects to the members that are known.
+  /// Starts the peer service and connects to the known members.
   public void start(
       Backend backend,
       LeaseRequests leases,
@@ -82,12 +82,12 @@ public final class PeerNetwork {
     raftStage.loop().execute(transport::start);
   }
 
-  /// Connects to a member before the log has told of it.
+  /// Connects to a member that is not in the local log yet.
   public void introduce(MemberId member, List<String> peerUrls) {
     raftStage.loop().execute(() -> transport.link(member, peerUrls));
   }
 
-  /// Follows the members of the cluster; on the Raft loop.
+  /// Handles a membership change. Runs on the Raft loop.
   public void follow(Cluster cluster) {
     transport.follow(cluster);
     if (service != null) {
@@ -95,7 +95,7 @@ public final class PeerNetwork {
     }
   }
 
-  /// Follows who leads, or that nobody does; on the Raft loop.
+  /// Handles a change or loss of the leader. Runs on the Raft loop.
   public void follow(MemberId leader) {
     transport.follow(leader);
     if (service != null) {
@@ -104,12 +104,12 @@ public final class PeerNetwork {
     leaderClient.follow(leader);
   }
 
-  /// Sends what the replica has queued; on the Raft loop.
+  /// Sends the messages that the replica has queued. Runs on the Raft loop.
   public void flush() {
     transport.flush();
   }
 
-  /// A channel to a member for something long; the caller closes it.
+  /// Opens a separate channel to a member for a snapshot. The caller closes it.
   public Optional<SnapshotLine> lineTo(MemberId member) {
     return transport.urlsOf(member).stream()
         .findFirst()

@@ -45,16 +45,15 @@ public final class PeerPort implements AutoCloseable {
   /// Peers ping idle connections this often at most.
   private static final long PERMITTED_PING_SECONDS = 5;
 
-  /// A connection without calls makes room after this time. Members always have a stream open.
+  /// A connection without calls is closed after this time. Members always have a stream open.
   private static final long IDLE_SECONDS = 30;
 
-  /// Calls of one connection at a time. Members have two streams, and ask the leader about leases
-  /// on behalf of their clients, which wait if there are more. Those of eight members fit into the
-  /// memory of this port.
+  /// Concurrent calls per connection. Members open two streams and forward their clients' lease
+  /// calls, which queue above this limit. The calls of eight members fit in this port's memory.
   private static final int MAX_CALLS =
       (int) Math.min(1_000, Runtime.getRuntime().maxMemory() >> 18);
 
-  /// More than what members send at once, whatever `--max-request-bytes` the others have.
+  /// Larger than any message that members send, whatever their `--max-request-bytes`.
   private static final long MIN_LARGEST_PARCEL_BYTES = 80 << 20;
 
   private static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
@@ -71,7 +70,7 @@ public final class PeerPort implements AutoCloseable {
   private volatile Collection<ServerMethodDefinition<?, ?>> served = List.of();
   private @Nullable Server server;
 
-  /// A port that is not open yet.
+  /// Creates the port without opening it.
   public PeerPort(MemberConfig.Peers config, int maxRequestBytes) {
     this.config = config;
     this.maxRequestBytes = maxRequestBytes;
@@ -80,19 +79,19 @@ public final class PeerPort implements AutoCloseable {
         new ConnectionLimit("members", OpenFiles.ofProcess().share(), new ConnectionMemory(held));
   }
 
-  /// One thread, which the member's Raft shares.
+  /// One thread, shared with Raft.
   public EventLoopGroup loops() {
     return loops;
   }
 
-  /// Tells whoever asks that this member has no data and founds this cluster.
+  /// Starts telling callers that this member has no data and is bootstrapping this cluster.
   public void tellFounding(long clusterId) {
     serve(
         ServerInterceptors.intercept(
             new PeerGrpc.PeerImplBase() {}, new BootstrapInterceptor(clusterId)));
   }
 
-  /// Opens the port if it isn't, and serves this from now on.
+  /// Opens the port if necessary, and switches it to this service.
   synchronized void serve(ServerServiceDefinition peers) {
     served = peers.getMethods();
     if (server == null) {
@@ -150,12 +149,13 @@ public final class PeerPort implements AutoCloseable {
     return listener;
   }
 
-  /// Above the largest parcel of any member, and no more than a stranger may have kept in memory.
+  /// Larger than any member's message, but bounded, because an unknown caller can make the port
+  /// buffer this much.
   private int maxMessageBytes() {
     return (int) Math.min(Integer.MAX_VALUE, MIN_LARGEST_PARCEL_BYTES + 2L * maxRequestBytes);
   }
 
-  /// What the port serves at the moment.
+  /// The methods that the port currently serves.
   private final class Served extends HandlerRegistry {
     @Override
     public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
@@ -169,7 +169,7 @@ public final class PeerPort implements AutoCloseable {
     }
   }
 
-  /// Closes the port; the loop goes on.
+  /// Closes the port but keeps the event loop running.
   synchronized void stopListening() {
     Server open = server;
     if (open == null) {

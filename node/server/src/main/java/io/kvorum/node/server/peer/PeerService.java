@@ -83,7 +83,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     return stream;
   }
 
-  /// Members that were removed are told so on the streams they have open.
+  /// Ends the open streams of removed members, with the removal as the reason.
   void follow(Cluster cluster) {
     for (MemberId member : List.copyOf(inbound.keySet())) {
       if (cluster.isRemoved(member)) {
@@ -95,7 +95,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     }
   }
 
-  /// Ends the streams of those who are not listened to any more.
+  /// Ends the streams of peers that are no longer admitted.
   void endStrangers() {
     for (MemberId member : List.copyOf(inbound.keySet())) {
       if (!transport.admits(member)) {
@@ -141,7 +141,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
           replica -> messages.forEach(message -> replica.receive(sender.from(), message)));
     }
 
-    /// What was sent before the sender knows still arrives.
+    /// Ends the stream. Messages that are already in flight may still arrive.
     private void refuse(Status status, Metadata trailers) {
       refused = true;
       ended();

@@ -27,15 +27,14 @@ final class PeerStream {
   private static final long FIRST_PAUSE_MILLIS = 20;
   private static final long LAST_PAUSE_MILLIS = 500;
 
-  /// How long the other side may take to accept the stream before another connection is tried: this
-  /// one may hang where it leads to no member. The first TLS handshakes of a JVM take half a
-  /// second, and one that is given up only adds to the load. It grows, since a slow machine needs
-  /// longer.
+  /// How long the peer may take to accept the stream. Then a new connection is tried, because this
+  /// one may hang at a stale address. A JVM's first TLS handshakes take half a second, and aborting
+  /// them only adds load. The timeout grows, for slow machines.
   private static final long FIRST_TIMEOUT_MILLIS = 1_000;
 
   private static final long LAST_TIMEOUT_MILLIS = 8_000;
 
-  /// A parcel is closed at this size: what comes behind it should not wait long.
+  /// A parcel is sent at this size, so that later messages do not wait long.
   private static final long PARCEL_BYTES = 1 << 20;
 
   private final EventLoop loop;
@@ -55,16 +54,16 @@ final class PeerStream {
   private boolean hurried;
   private boolean closed;
 
-  /// What may wait at most, and how much a connection takes before it is not ready.
+  /// The limits of the queue, and the bytes that a connection buffers before it is not ready.
   record Bounds(int maxLetters, long maxBytes, int readyBytes) {
-    /// Few and small messages that must be quick.
+    /// For small, urgent messages.
     static final Bounds CONTROL = new Bounds(4_096, 4 << 20, 256 << 10);
 
-    /// Entries. Consensus has at most half of this under way.
+    /// For entries. Raft keeps at most half of this in flight.
     static final Bounds BULK = new Bounds(4_096, 64 << 20, 1 << 20);
   }
 
-  /// Who is told what becomes of the lane; on the Raft loop.
+  /// Receives the stream's events, on the Raft loop.
   interface Owner {
     void opened();
 
@@ -73,7 +72,7 @@ final class PeerStream {
     /// @param refusal why the other side refused, if it did
     void broke(boolean wasOpen, Status status, PeerHeaders.@Nullable Refusal refusal);
 
-    /// Letters were lost; on an open lane because it takes no more.
+    /// Messages were dropped. If the stream is open, its queue overflowed.
     void dropped(int letters, boolean open);
 
     void sent(long bytes);
@@ -94,8 +93,8 @@ final class PeerStream {
     this.owner = owner;
   }
 
-  /// The member has called, perhaps from another address: an attempt that may hang at the old one
-  /// is given up. Only once, for on a slow machine attempts do need their time.
+  /// Reconnects without backoff, because the peer has called, perhaps from a new address. An
+  /// attempt that may hang at the old address is aborted, but only once: slow machines need time.
   void hurry() {
     if (!isOpen() && !hurried && timeoutMillis > FIRST_TIMEOUT_MILLIS) {
       hurried = true;
@@ -106,7 +105,7 @@ final class PeerStream {
     open();
   }
 
-  /// Opens the stream, unless that is done or under way.
+  /// Opens the stream, unless it is open or opening.
   void open() {
     if (closed || attempt != null) {
       return;
@@ -136,12 +135,13 @@ final class PeerStream {
     return attempt != null && attempt.welcome != null;
   }
 
-  /// Whether the lane is open and its other end keeps terms, see [Welcome].
+  /// Whether the stream is open and the peer honours the term of forwarded proposals; see
+  /// [Welcome].
   boolean keepsTerms() {
     return attempt != null && attempt.welcome != null && attempt.welcome.getKeepsTerms();
   }
 
-  /// Queues a letter; what is queued leaves with [#flush].
+  /// Queues a message until the next [#flush].
   void send(Letter letter) {
     int bytes = letter.getSerializedSize();
     if (!isOpen()
@@ -180,7 +180,7 @@ final class PeerStream {
     }
   }
 
-  /// Shows the other side that this one lives.
+  /// Sends an empty parcel as a keep-alive.
   void sendSign() {
     Attempt open = attempt;
     if (open != null && open.welcome != null && queue.isEmpty() && open.call.isReady()) {
@@ -188,7 +188,7 @@ final class PeerStream {
     }
   }
 
-  /// The member has other URLs now.
+  /// Switches to the member's new URLs.
   void moveTo(List<URI> newUrls) {
     if (!newUrls.equals(urls)) {
       urls = newUrls;
@@ -198,7 +198,7 @@ final class PeerStream {
     }
   }
 
-  /// Gives the connection up and opens another.
+  /// Cancels the stream, which then reconnects.
   void restart(String reason) {
     Attempt open = attempt;
     if (open != null) {
@@ -236,7 +236,7 @@ final class PeerStream {
     boolean wasOpen = ended.welcome != null;
     owner.broke(wasOpen, status, PeerHeaders.readRefusal(trailers));
     pauseMillis = wasOpen ? FIRST_PAUSE_MILLIS : Math.min(2 * pauseMillis, LAST_PAUSE_MILLIS);
-    // A channel that could not connect fails the next call untried; a new one looks the name up.
+    // A failed channel rejects the next call without trying. A new one resolves the name again.
     if (!wasOpen && (urls.size() > 1 || status.getCode() == Status.Code.UNAVAILABLE)) {
       urlIndex = (urlIndex + 1) % urls.size();
       discardChannel();
@@ -248,7 +248,7 @@ final class PeerStream {
   private final class Attempt extends ClientCall.Listener<Welcome> {
     final ClientCall<Parcel, Welcome> call;
 
-    /// What the other side said when it accepted the stream.
+    /// The peer's response when it accepted the stream.
     @Nullable Welcome welcome;
 
     Attempt(ClientCall<Parcel, Welcome> call) {

@@ -24,7 +24,7 @@ import java.util.function.Predicate;
 public final class PeerTransport implements PeerSender {
   private static final long SIGN_INTERVAL_MILLIS = 1_000;
 
-  /// As many members as a cluster has at most have joined while this one was away.
+  /// The limit of unknown peers: a whole cluster may have joined while this member was away.
   private static final int MAX_STRANGERS = 7;
 
   private final Self self;
@@ -35,16 +35,16 @@ public final class PeerTransport implements PeerSender {
   private final Predicate<MemberId> snapshotReaders;
   private final TreeMap<MemberId, PeerLink> links = new TreeMap<>();
 
-  /// As far as this one knows.
+  /// The members according to the local state.
   private Set<MemberId> members = Set.of();
 
-  /// Who has a link without being a member.
+  /// Peers that have a link but are not known members.
   private final TreeSet<MemberId> strangers = new TreeSet<>();
 
   private MemberId leader = MemberId.NONE;
   private boolean closed;
 
-  /// Who this member is to others.
+  /// This member's identity, as sent to peers.
   public record Self(long clusterId, MemberId id, List<String> urls) {
     public Self {
       urls = List.copyOf(urls);
@@ -68,7 +68,7 @@ public final class PeerTransport implements PeerSender {
     this.snapshotReaders = snapshotReaders;
   }
 
-  /// Begins to show signs of life; on the Raft loop.
+  /// Starts sending keep-alives. Runs on the Raft loop.
   void start() {
     var _ =
         raftStage
@@ -80,7 +80,7 @@ public final class PeerTransport implements PeerSender {
                 TimeUnit.MILLISECONDS);
   }
 
-  /// Connects to the members of the cluster, and to nobody who was removed from it.
+  /// Connects to the cluster's members, and disconnects from removed ones.
   void follow(Cluster cluster) {
     if (closed) {
       return;
@@ -104,16 +104,16 @@ public final class PeerTransport implements PeerSender {
     counters.peers.remove(peer.value());
   }
 
-  /// Whether a member is listened to. While somebody leads, the log tells of all members. While
-  /// nobody does, this member may lag behind and not have heard of the one that leads the others: a
-  /// few strangers are let in then, and dialled to answer them.
+  /// Whether to accept calls from a peer. While there is a leader, the log supplies all members.
+  /// Without one, this member may lag and not know the current leader. It then admits a few unknown
+  /// peers and dials them back.
   boolean admits(MemberId peer) {
     return members.contains(peer)
         || links.containsKey(peer)
         || (leader.isNone() && strangers.size() < MAX_STRANGERS && !peer.equals(self.id()));
   }
 
-  /// Gives strangers up once somebody leads, but for the one who does.
+  /// Drops unknown peers, except the leader, once there is a leader.
   void follow(MemberId newLeader) {
     leader = newLeader;
     if (!leader.isNone()) {
@@ -121,7 +121,7 @@ public final class PeerTransport implements PeerSender {
     }
   }
 
-  /// Makes sure there is a link to the member.
+  /// Creates the link to the member, or updates its URLs.
   void link(MemberId peer, List<String> texts) {
     List<URI> urls = PeerUrls.dialable(texts);
     if (closed || urls.isEmpty()) {
@@ -144,8 +144,7 @@ public final class PeerTransport implements PeerSender {
         new Sender(PeerHeaders.PROTOCOL, self.clusterId(), self.id(), peer, self.urls()));
   }
 
-  /// An admitted member opened a stream to this one. If it was not there before, now is the time to
-  /// try again.
+  /// Handles a stream opened by an admitted peer. If the link to it is down, it reconnects now.
   void greeted(Sender sender) {
     PeerLink known = links.get(sender.from());
     if (known == null) {
@@ -167,7 +166,7 @@ public final class PeerTransport implements PeerSender {
     }
   }
 
-  /// A message came in; the answer to a heartbeat tells how long the way there and back is.
+  /// Records the round-trip time if the message is a heartbeat reply.
   void received(MemberId from, PeerMessage message) {
     PeerLink link = links.get(from);
     if (link != null

@@ -10,15 +10,15 @@ import io.kvorum.node.server.config.MemberConfig.NamedMember;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import java.util.List;
 
-/// What a cluster begins with: all its founders have applied the same one entry, which holds who
-/// they are, and their logs begin behind it.
+/// The initial state of a cluster. All initial members have applied the same single entry, which
+/// holds the member list, and their logs start after it.
 public final class InitialState {
 
   public static final LogPosition FOUNDED = new LogPosition(1, 1);
 
   private InitialState() {}
 
-  /// Gives the founding its effect on a state that has applied nothing, and makes it durable.
+  /// Applies the initial entry to an empty state, and flushes it.
   public static void found(KvStateMachine kv, RocksStore store, List<NamedMember> members) {
     Cluster cluster = Cluster.of(members.stream().map(InitialState::founder).toList());
     var founding = new Committed.RecordsEntry(FOUNDED.index(), FOUNDED.term(), cluster.records());

@@ -38,13 +38,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Fetches a leader's state file by file into a folder of its own, where it waits until consensus
-/// wants it installed. A connection that breaks is made again and goes on where it was.
+/// Fetches the leader's state file by file into a separate folder, where it stays until Raft
+/// installs it. After a broken connection the fetch resumes where it stopped.
 public final class SnapshotFetch {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetch.class);
   private static final String PREFIX = "fetched-";
 
-  /// Attempts in a row that bring nothing; then the leader is told, and offers anew.
+  /// After this many consecutive attempts without progress, the leader is notified and offers
+  /// again.
   private static final int MAX_FRUITLESS_ATTEMPTS = 5;
 
   private static final long RETRY_MILLIS = 300;
@@ -58,7 +59,7 @@ public final class SnapshotFetch {
   private final Consumer<Throwable> onFailure;
   private final Map<Snapshot, Path> fetched = new ConcurrentHashMap<>();
 
-  /// What was taken last: its installation may be under way.
+  /// The snapshot that was taken last. Its installation may still be running.
   private @Nullable Path taken;
 
   private volatile @Nullable Thread worker;
@@ -80,8 +81,8 @@ public final class SnapshotFetch {
     clear();
   }
 
-  /// Deletes what earlier fetches left, except what is to be installed: the newest of what waits,
-  /// for the older ones consensus has refused, and what was taken.
+  /// Deletes the leftovers of earlier fetches. It keeps the snapshot being installed and the newest
+  /// waiting one; Raft has rejected the older ones.
   private synchronized void clear() {
     fetched.keySet().stream()
         .max(Comparator.comparingLong(snapshot -> snapshot.position().index()))
@@ -101,7 +102,7 @@ public final class SnapshotFetch {
     }
   }
 
-  /// Begins a fetch; on the Raft loop, which is told how it ends.
+  /// Starts a fetch. Runs on the Raft loop, and posts the result to it.
   public void start(SnapshotOffer offer) {
     Optional<SnapshotLine> line = network.lineTo(offer.from());
     if (line.isEmpty()) {
@@ -132,7 +133,7 @@ public final class SnapshotFetch {
     }
   }
 
-  /// Another attempt would end in the same way: this program is too old for its cluster.
+  /// Whether this binary is too old for its cluster, so that a retry would fail too.
   private static boolean isOfNewerProgram(Exception failure) {
     return failure instanceof FeatureLevelException
         || (failure instanceof StoreFailure store
@@ -267,7 +268,7 @@ public final class SnapshotFetch {
     return path;
   }
 
-  /// Ends a fetch under way.
+  /// Aborts a running fetch.
   public void close() {
     closing = true;
     Thread running = worker;

@@ -33,8 +33,8 @@ import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Sends this member's state to others: each fetch pins a checkpoint, which is made of hard links,
-/// and reads its files one by one from any offset. Reads and writes of the state go on meanwhile.
+/// Serves snapshots to other members. Each fetch pins a checkpoint of hard links, and reads its
+/// files one by one from any offset. Reads and writes continue meanwhile.
 public final class SnapshotSender implements SnapshotCalls {
   static final int FORMAT = 1;
 
@@ -44,15 +44,15 @@ public final class SnapshotSender implements SnapshotCalls {
   /// More members at once would only slow each other down.
   private static final int MAX_SESSIONS = 4;
 
-  /// A fetch that has not been heard for so long is over.
+  /// A fetch expires after this long without a request.
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private static final int CHUNK_BYTES = 256 << 10;
 
-  /// Between chunks: bounds a fetch to 256 MB/s, so that it leaves room for clients.
+  /// The pause between chunks. It limits a fetch to 256 MB/s, which leaves capacity for clients.
   private static final long PAUSE_MILLIS = 1;
 
-  /// A reader that takes nothing for so long has gone.
+  /// A peer that reads nothing for this long is considered gone.
   private static final long STALL_MILLIS = 30_000;
 
   private final StateHolder home;

@@ -18,18 +18,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// The folder of the state: one subfolder for each generation, of which the newest counts.
+/// The state's folder. It has one subfolder per generation, and the newest is current.
 ///
-/// A snapshot that has been received becomes the next generation by one rename, so a crash leaves
-/// either the old state or the new one. The old one may still have readers and is deleted later, or
-/// at the next start. Until the log follows an installed generation, a file in it marks it as such.
+/// A received snapshot becomes the next generation by one rename, so a crash leaves either the old
+/// state or the new one. The old one may still have readers, and is deleted later or at the next
+/// start. An installed generation has a marker file until the log is reset to follow it.
 public final class StateFolder {
   private static final String PREFIX = "generation-";
 
-  /// Written out: a format would load the locale's digits at every first start.
+  /// A literal, because formatting would load locale data on every first start.
   private static final String FIRST = PREFIX + "00000001";
 
-  /// Term and index of the snapshot that the generation was installed from.
+  /// The marker file. It holds the term and index of the installed snapshot.
   private static final String MARK = "INSTALLED";
 
   private final Path folder;
@@ -38,7 +38,7 @@ public final class StateFolder {
     this.folder = folder;
   }
 
-  /// The newest generation; older ones are deleted. Made if there is none.
+  /// Returns the newest generation, creating one if necessary, and deletes older ones.
   public Path newest() {
     List<Path> generations = generations();
     if (generations.isEmpty()) {
@@ -51,7 +51,8 @@ public final class StateFolder {
     return generations.getLast();
   }
 
-  /// Makes a complete and synced folder on the same file system the newest generation, marked.
+  /// Marks a folder and makes it the newest generation. It must be complete, synced and on the same
+  /// file system.
   public Path install(Path received, LogPosition position) {
     mark(received, position);
     List<Path> generations = generations();
@@ -83,7 +84,8 @@ public final class StateFolder {
     sync(received);
   }
 
-  /// The position of the snapshot that a generation was installed from, while it bears the mark.
+  /// Returns the position of the snapshot that a generation was installed from, if it is still
+  /// marked.
   public static Optional<LogPosition> installedAt(Path generation) {
     Path mark = generation.resolve(MARK);
     if (!Files.exists(mark)) {
@@ -122,7 +124,7 @@ public final class StateFolder {
     return Long.parseLong(generation.getFileName().toString().substring(PREFIX.length()));
   }
 
-  /// Makes names in a folder durable.
+  /// Syncs a folder, which makes its entries durable.
   public static void sync(Path folder) {
     run(
         "sync " + folder,
@@ -134,7 +136,7 @@ public final class StateFolder {
         });
   }
 
-  /// Deletes a folder with all it holds.
+  /// Deletes a folder recursively.
   public static void delete(Path tree) {
     if (!Files.exists(tree)) {
       return;

@@ -19,11 +19,12 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The open state of a member, which a received snapshot replaces while readers go on.
+/// Holds the member's open state. A received snapshot replaces it without blocking readers.
 public final class StateHolder {
   private static final Logger LOG = LoggerFactory.getLogger(StateHolder.class);
 
-  /// Readers finish within their requests; a watch reads page by page.
+  /// How long to wait for the readers of a replaced state. They hold a view for one request or one
+  /// page of a watch.
   private static final long RETIRE_TIMEOUT_MILLIS = 120_000;
 
   private static final ApplyBounds BOUNDS = ApplyBounds.within(Runtime.getRuntime().maxMemory());
@@ -58,7 +59,7 @@ public final class StateHolder {
     return current;
   }
 
-  /// Reads who the members are.
+  /// Reads the member list from a view.
   public static Cluster cluster(ReadView view) {
     return Cluster.read(
         new Cluster.RecordSource() {
@@ -74,8 +75,8 @@ public final class StateHolder {
         });
   }
 
-  /// What a received state holds. It is opened for that, and closed again. Its damage is not this
-  /// member's.
+  /// Opens a received state, reads its position and members, and closes it. Damage in it does not
+  /// stop this member.
   public Content inspect(Path received) {
     Opened opened = open(received, _ -> {});
     try (ReadView view = opened.kv().view()) {
@@ -86,42 +87,42 @@ public final class StateHolder {
     }
   }
 
-  /// Where in the log a state stands, and who the members are in it.
+  /// The log position and the members of a state.
   public record Content(long appliedIndex, long appliedTerm, Cluster cluster) {}
 
-  /// Goes on with a received state that stands at a position. What was open before stays so until
-  /// [#retireReplaced]; the log must be begun anew, see [#logFollows].
+  /// Switches to a received state at a position. The old state stays open until [#retireReplaced].
+  /// The log must be reset; see [#logFollows].
   public synchronized Opened replaceBy(Path received, LogPosition position) {
     replaced.add(current);
     current = open(folder.install(received, position), onFailure);
     return current;
   }
 
-  /// Up to which entry the open state is durable. It is not replaced meanwhile.
+  /// Returns the last durable index of the open state. The lock prevents a concurrent replacement.
   public synchronized long persistedIndex() {
     return current.kv().persistedIndex();
   }
 
-  /// Has the open state flushed, in the background.
+  /// Requests a background flush of the open state.
   public synchronized void requestFlush() {
     current.store().requestFlush();
   }
 
-  /// Where the state was installed, if the log may not follow it yet.
+  /// Returns the position of the installed snapshot, if the log may not have been reset to it yet.
   public Optional<LogPosition> installedAt() {
     return StateFolder.installedAt(current.path());
   }
 
-  /// The log begins behind a snapshot, durably: from now on it must not end before the state. (A
-  /// later snapshot may have been installed meanwhile; its mark stays.)
+  /// Records that the log durably starts after a snapshot. From now on it must not end before the
+  /// state. If a later snapshot was installed meanwhile, its marker stays.
   public synchronized void logFollows(LogPosition position) {
     if (installedAt().equals(Optional.of(position))) {
       StateFolder.unmark(current.path());
     }
   }
 
-  /// Closes and deletes what was replaced, as soon as its last readers are done: nobody starts to
-  /// read from it any more.
+  /// Closes and deletes the replaced states once their last readers finish. They get no new
+  /// readers.
   public synchronized void retireReplaced() {
     for (Opened old : replaced) {
       Thread.ofVirtual().name("retire-state").start(() -> retire(old));

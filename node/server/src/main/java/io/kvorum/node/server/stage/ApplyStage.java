@@ -29,14 +29,14 @@ import org.slf4j.LoggerFactory;
 public final class ApplyStage {
   private static final Logger LOG = LoggerFactory.getLogger(ApplyStage.class);
 
-  /// Entries of one write to the store: more would keep those behind them waiting.
+  /// The maximum entries in one write to the store. More would delay later entries.
   private static final int MAX_BATCH_ENTRIES = 8_192;
 
-  /// Their bytes, unless one piece of work alone has more.
+  /// The maximum bytes in one write, unless a single work item is larger.
   private static final long MAX_BATCH_BYTES = 8 << 20;
 
-  /// Agreement hands out only so many bytes before it hears how far this stage is; it must hear
-  /// before it runs dry.
+  /// Progress is reported after this many bytes. Raft limits the unapplied bytes, and needs a
+  /// report before this stage runs out of work.
   private static final long TELL_AFTER_BYTES = 1 << 20;
 
   private final Mailbox<ApplyWork> mailbox = new Mailbox<>(Integer.MAX_VALUE);
@@ -46,7 +46,7 @@ public final class ApplyStage {
   private final Map<Snapshot, CompletableFuture<Void>> restores = new ConcurrentHashMap<>();
   private final List<Runnable> refreshed = new ArrayList<>();
 
-  /// Fields of the stage's thread.
+  /// Confined to the stage's thread.
   private final EntryApplier applier;
 
   private long bytesSinceTold;
@@ -54,10 +54,10 @@ public final class ApplyStage {
   private volatile long appliedIndex;
   private volatile Cluster cluster;
 
-  /// What the stage works with.
+  /// The stage's dependencies.
   ///
-  /// @param leases is told before callers are answered
-  /// @param observers are told after
+  /// @param leases notified before callers are answered
+  /// @param observers notified after callers are answered
   public record Wiring(
       RaftStage raftStage,
       LatestView views,
@@ -100,13 +100,13 @@ public final class ApplyStage {
     }
   }
 
-  /// Completes when the snapshot's state is in place. Asked once for each.
+  /// Completes when the snapshot's state is installed. Called once per snapshot.
   public CompletableFuture<?> restored(Snapshot snapshot) {
     CompletableFuture<Void> pending = restores.get(snapshot);
     return pending == null ? CompletableFuture.completedFuture(null) : pending;
   }
 
-  /// Publishes a fresh view although nothing was applied: what it counts has changed underneath.
+  /// Publishes a new view although nothing was applied, because a compaction has changed the store.
   public void refresh(Runnable done) {
     synchronized (refreshed) {
       refreshed.add(done);
@@ -147,8 +147,8 @@ public final class ApplyStage {
     return true;
   }
 
-  /// Does the work at a place, together with what can be done at once with it; returns the place of
-  /// the next.
+  /// Performs the work at an index, batched with following work where possible. Returns the next
+  /// index.
   private int perform(List<ApplyWork> works, int from) {
     return switch (works.get(from)) {
       case ApplyWork.Entries first -> {
@@ -258,7 +258,7 @@ public final class ApplyStage {
     }
   }
 
-  /// Ends the thread once what waits is applied.
+  /// Stops the thread once the queued work is applied.
   public void close() {
     thread.close();
   }

@@ -12,14 +12,14 @@ import java.util.function.Supplier;
 
 /// Deletes compacted revisions, in paced steps on its own thread.
 public final class CompactionStage implements StateObserver {
-  /// Changes looked at in one step, and the pause behind it: a compaction of a million changes
-  /// takes some ten seconds and is hardly felt.
+  /// The changes scanned per step, and the pause after each. Compacting a million changes takes
+  /// about ten seconds and hardly affects clients.
   private static final int STEP_CHANGES = 1_000;
 
   private static final long PAUSE_NANOS = 5_000_000;
 
-  /// What has been removed takes its disk space until it is flushed and merged with what is there.
-  /// From so many bytes on that is worth a flush; else it waits for one that comes anyway.
+  /// Deleted rows use disk space until a flush and a RocksDB compaction. This many deleted bytes
+  /// trigger a flush; fewer wait for the next regular one.
   private static final long WORTH_A_FLUSH_BYTES = 8 << 20;
 
   private final Supplier<Compaction> compactions;
@@ -27,10 +27,10 @@ public final class CompactionStage implements StateObserver {
   private final StageThread thread;
   private final List<Waiting> waiting = new ArrayList<>();
 
-  /// Fields of the thread.
+  /// Confined to the stage's thread.
   private Compaction compaction;
 
-  /// The cost of all that had been removed when a flush was last asked for.
+  /// The total of removed bytes at the last flush request.
   private long flushedBytes;
 
   private final Runnable onSwitched;
@@ -40,11 +40,11 @@ public final class CompactionStage implements StateObserver {
 
   private record Waiting(long revision, Runnable done) {}
 
-  /// Makes the stage.
+  /// Creates the stage.
   ///
-  /// @param compactions makes one over the current state
-  /// @param onSwitched called when a state that was replaced is no longer worked on
-  /// @param onSpaceToGain called when a flush would give disk space back
+  /// @param compactions creates a compaction of the current state
+  /// @param onSwitched called when the stage no longer uses a replaced state
+  /// @param onSpaceToGain called when a flush would free disk space
   public CompactionStage(
       Supplier<Compaction> compactions,
       Runnable onSwitched,
@@ -60,7 +60,7 @@ public final class CompactionStage implements StateObserver {
     this.thread = new StageThread("compaction", this::run, onFailure);
   }
 
-  /// Starts, with what an earlier life left undone.
+  /// Starts the thread, which first resumes a compaction that a restart interrupted.
   public void start() {
     thread.start();
   }
@@ -81,7 +81,7 @@ public final class CompactionStage implements StateObserver {
     thread.wake();
   }
 
-  /// Calls back when everything that a compaction to this revision made invisible is gone.
+  /// Runs `done` when the compaction to this revision has physically finished.
   public void whenFinished(long revision, Runnable done) {
     synchronized (waiting) {
       waiting.add(new Waiting(revision, done));
@@ -104,7 +104,7 @@ public final class CompactionStage implements StateObserver {
     List<Runnable> finished = takeFinished();
     if (removed || !finished.isEmpty()) {
       boolean worthAFlush = isWorthAFlush();
-      // The view before still needs what was removed; only behind it files can do without.
+      // The current view still pins the removed rows, so refresh it before the flush.
       apply.refresh(() -> {
         if (worthAFlush) {
           onSpaceToGain.run();

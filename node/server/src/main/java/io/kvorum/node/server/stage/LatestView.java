@@ -9,14 +9,15 @@ public final class LatestView {
   private volatile long revision;
   private volatile long bytesInUse;
 
-  /// Takes over the first view.
+  /// Takes ownership of the first view.
   public LatestView(ReadView first) {
     this.current = first;
     this.revision = first.revision();
     this.bytesInUse = first.bytesInUse();
   }
 
-  /// Publishes a view, which it takes over, and lets go of the one before. One thread publishes.
+  /// Publishes a view, takes ownership of it, and closes the previous one. Only one thread
+  /// publishes.
   void publish(ReadView next) {
     ReadView before = current;
     current = next;
@@ -41,12 +42,12 @@ public final class LatestView {
     return revision;
   }
 
-  /// The users and roles of the newest view: they need no retaining.
+  /// The users and roles of the newest view. They can be read without retaining it.
   public Accounts accounts() {
     return current.accounts();
   }
 
-  /// The feature level in force.
+  /// The cluster's feature level.
   public int featureLevel() {
     return current.featureLevel();
   }
@@ -55,7 +56,7 @@ public final class LatestView {
     return bytesInUse;
   }
 
-  /// After the last reader.
+  /// Closes the view. Call it after the last reader has finished.
   public void close() {
     current.close();
   }

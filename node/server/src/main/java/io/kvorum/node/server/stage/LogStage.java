@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 public final class LogStage {
   private static final Logger LOG = LoggerFactory.getLogger(LogStage.class);
 
-  /// A sync that takes longer is worth a line in the log.
+  /// A sync that takes longer is logged.
   private static final long SLOW_SYNC_NANOS = 1_000_000_000L;
 
   private final Log log;
@@ -27,20 +27,19 @@ public final class LogStage {
   private final MemberEvents events;
   private final StageThread writer;
 
-  /// Field of the writing thread.
+  /// Confined to the writer thread.
   private HardState lastHardState;
 
-  /// How the log stage and the state meet, the one time they must: the log begins anew only behind
-  /// a state that is restored.
+  /// Coordinates the log with the state: the log is reset only after the state is restored.
   public interface Restores {
-    /// Completes when the snapshot's state is in place and durable.
+    /// Completes when the snapshot's state is installed and durable.
     CompletableFuture<?> restored(Snapshot snapshot);
 
-    /// The log begins behind the snapshot now, durably.
+    /// Reports that the log now durably starts after the snapshot.
     void logFollows(Snapshot snapshot);
   }
 
-  /// @param onSynced is told the number of the last Ready that is durable, once per batch
+  /// @param onSynced receives the number of the last durable Ready, once per batch
   public LogStage(
       Log log,
       LongConsumer onSynced,
@@ -132,7 +131,7 @@ public final class LogStage {
     return bytes;
   }
 
-  /// Ends the thread; the log itself stays open.
+  /// Stops the thread. The log stays open.
   public void close() {
     writer.close();
   }

@@ -5,11 +5,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// A bounded queue with many senders and one receiver that always takes everything waiting.
+/// A bounded queue with many senders and one receiver, which always takes all items.
 ///
-/// Items form a linked stack that a sender pushes with one compare-and-set; the receiver takes the
-/// whole stack and walks it from the oldest. The sender that found the stack empty is told so: it
-/// alone wakes the receiver, so a batch costs one wake-up however many items it has.
+/// Senders push onto a linked stack with one compare-and-set. The receiver takes the whole stack
+/// and walks it from the oldest item. Only the sender that finds the stack empty wakes the
+/// receiver, so a batch of any size costs one wake-up.
 public final class Mailbox<T> {
   private final int capacity;
   private final AtomicReference<@Nullable Node<T>> newest = new AtomicReference<>();
@@ -19,17 +19,17 @@ public final class Mailbox<T> {
     this.capacity = capacity;
   }
 
-  /// What became of an offer.
+  /// The result of an offer.
   public enum Offer {
-    /// Taken, and the receiver may be asleep: the sender wakes it.
+    /// Accepted. The receiver may be asleep, and the sender must wake it.
     FIRST,
-    /// Taken; somebody else has woken the receiver.
+    /// Accepted. Another sender wakes the receiver.
     QUEUED,
-    /// Not taken.
+    /// Rejected.
     FULL
   }
 
-  /// Offers an item that the bound may refuse.
+  /// Adds an item unless the mailbox is full.
   public Offer offer(T item) {
     if (size.incrementAndGet() > capacity) {
       size.decrementAndGet();
@@ -38,7 +38,8 @@ public final class Mailbox<T> {
     return push(item);
   }
 
-  /// Adds an item whose number is bounded elsewhere, such as a reply to what the receiver sent.
+  /// Adds an item regardless of capacity. The number of such items, for example replies, must be
+  /// bounded elsewhere.
   public Offer add(T item) {
     size.incrementAndGet();
     return push(item);
@@ -54,7 +55,7 @@ public final class Mailbox<T> {
     return before == null ? Offer.FIRST : Offer.QUEUED;
   }
 
-  /// Gives everything that waits to the receiver, oldest first, and says how much that was.
+  /// Passes all items to the receiver, oldest first, and returns their number.
   public int drain(Consumer<? super T> receiver) {
     var node = reversed(newest.getAndSet(null));
     var taken = 0;
@@ -68,12 +69,11 @@ public final class Mailbox<T> {
     return taken;
   }
 
-  /// True when nothing waits.
   public boolean isEmpty() {
     return newest.get() == null;
   }
 
-  /// How much waits; a hint for metrics.
+  /// The approximate number of items, for metrics.
   public int size() {
     return size.get();
   }

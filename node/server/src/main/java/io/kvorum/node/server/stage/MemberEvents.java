@@ -2,8 +2,8 @@ package io.kvorum.node.server.stage;
 
 /// What a member reports to its process. The stages call it, so its methods must not block.
 public interface MemberEvents {
-  /// Log and state exist on disk, and the member has not spoken to anybody yet. Told once, before
-  /// anything else; a failure stops the start.
+  /// The log and state exist on disk, and the member has not contacted any peer. Called once,
+  /// before all other methods. An exception fails the start.
   void opened();
 
   /// One group commit reached the disk.
@@ -12,8 +12,7 @@ public interface MemberEvents {
   /// One batch of committed entries was applied.
   void batchApplied(int entries, long nanos);
 
-  /// The member stops by itself, for good; the process closes it and exits with the reason's code.
-  /// Told once.
+  /// The member must stop. The process closes it and exits with the reason's code. Called once.
   void stopping(StopReason reason);
 
   /// Why a member stops by itself.
@@ -21,16 +20,16 @@ public interface MemberEvents {
     /// It was removed from its cluster: its data must never be used again.
     record Removed() implements StopReason {}
 
-    /// A write or a sync failed: what the disk holds is not known any more.
+    /// A write or sync failed, so the disk's content is unknown.
     record DiskFailed(Throwable cause) implements StopReason {}
 
-    /// Log or state contradict themselves.
+    /// The log or state is corrupt.
     record Damaged(Throwable cause) implements StopReason {}
 
-    /// Log, state or cluster are of a newer program, which shall be started instead.
+    /// The log, state or cluster requires a newer version of Kvorum.
     record Newer(Throwable cause) implements StopReason {}
 
-    /// A defect of the program.
+    /// A bug in Kvorum.
     record Defect(Throwable cause) implements StopReason {}
   }
 }

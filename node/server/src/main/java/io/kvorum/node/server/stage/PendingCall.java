@@ -8,20 +8,20 @@ import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
 import org.jspecify.annotations.Nullable;
 
-/// A caller whose answer is given back on the event loop it came from, together with all other
-/// answers of the same batch for that loop.
+/// A caller that is answered on its own event loop, together with that loop's other answers from
+/// the same batch.
 public abstract class PendingCall implements Caller {
   private final EventExecutor home;
   private @Nullable Answer answer;
 
-  /// Its home is the event loop it is made on; off any event loop the answer comes on the thread of
-  /// the stage that gives it, so [#answered] must be short.
+  /// Binds the call to the current event loop. Without one, the answer arrives on a stage's thread,
+  /// so [#answered] must be short.
   protected PendingCall() {
     EventExecutor current = ThreadExecutorMap.currentExecutor();
     this.home = current == null ? ImmediateEventExecutor.INSTANCE : current;
   }
 
-  /// Takes the answer; called once.
+  /// Receives the answer. Called once.
   protected abstract void answered(Answer answer);
 
   EventExecutor home() {

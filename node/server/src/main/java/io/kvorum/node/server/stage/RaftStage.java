@@ -11,15 +11,14 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Runs the replica on the event loop that also carries the connections to other members: their
-/// messages arrive and leave without a hop, and the loop never waits for a disk, so heartbeats go
-/// out however slow the disk is.
+/// Runs the replica on the event loop that also carries the peer connections, so messages need no
+/// thread switch. The loop never waits for the disk, so a slow disk does not delay heartbeats.
 ///
-/// Requests and what other stages report come through mailboxes; the first sender of a batch wakes
-/// the loop. Each run takes everything that waits, lets the replica act once, and flushes what that
-/// produced.
+/// Requests and reports from other stages arrive through mailboxes. The first sender of a batch
+/// wakes the loop. Each run drains the mailboxes, advances the replica once, and flushes its
+/// output.
 public final class RaftStage {
-  /// Requests that may wait for the next run: several times what a run takes a millisecond for.
+  /// The limit of queued requests: several times what a run handles in a millisecond.
   private static final int MAX_QUEUED_REQUESTS = 20_000;
 
   private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
@@ -36,17 +35,17 @@ public final class RaftStage {
   private boolean runScheduled;
   private final TickGaps gaps = new TickGaps(System.nanoTime());
 
-  /// Something the replica shall be told.
+  /// An input for the replica.
   @FunctionalInterface
   public interface Input {
     void tell(Replica replica);
   }
 
-  /// What the stage works with once all stages are made.
+  /// The dependencies that exist only after all stages are created.
   ///
-  /// @param appliedIndex how far the apply stage is; it has posted all reports up to there before
-  /// @param published called after inputs and after the replica acted, to make flags visible
-  /// @param flushed called at the end of a run, to send what was collected
+  /// @param appliedIndex the apply stage's index; its reports up to there are already posted
+  /// @param published called after the inputs and after the replica advances, to publish its state
+  /// @param flushed called at the end of a run, to send the queued messages
   public record Running(
       Replica replica, LongSupplier appliedIndex, Consumer<Replica> published, Runnable flushed) {}
 
@@ -58,12 +57,12 @@ public final class RaftStage {
         new ResponseBatch((own, answer) -> post(replica -> replica.ownAnswer(own, answer)));
   }
 
-  /// Where the replica's answers go; flushed with each run.
+  /// Collects the replica's answers. It is flushed after each run.
   public ResponseBatch answers() {
     return answers;
   }
 
-  /// Begins to tick.
+  /// Starts the ticks.
   public void start(Running with) {
     loop.execute(() -> {
       running = with;
@@ -94,15 +93,15 @@ public final class RaftStage {
     }
   }
 
-  /// Tells the replica something, from any thread.
+  /// Posts an input for the replica, from any thread.
   public void post(Input input) {
     if (inputs.add(input) == Mailbox.Offer.FIRST) {
       loop.execute(this::run);
     }
   }
 
-  /// Tells the replica something, on its loop: the run that acts on it comes after everything else
-  /// that the loop has received by then.
+  /// Posts an input from the replica's own loop. It is handled after everything else that the loop
+  /// has already received.
   public void postLocally(Input input) {
     inputs.add(input);
     if (!runScheduled) {
@@ -111,8 +110,8 @@ public final class RaftStage {
     }
   }
 
-  /// For how long consensus may have stood still. A leader that was paused can't be sure that it
-  /// still leads.
+  /// How long Raft may have been paused. A leader that was paused cannot be sure that it still
+  /// leads.
   public long nanosSinceTick() {
     return gaps.since(System.nanoTime());
   }
@@ -121,8 +120,8 @@ public final class RaftStage {
     return loop;
   }
 
-  /// Time that passed while the loop was held up is not made up for: a member that was paused must
-  /// not find all its timeouts expired.
+  /// Schedules the next tick. Missed ticks are skipped, so that a paused member does not find all
+  /// its timeouts expired.
   private void scheduleTick() {
     var _ =
         loop.schedule(
@@ -146,7 +145,7 @@ public final class RaftStage {
     }
     try {
       Replica replica = with.replica();
-      // Read before the inputs: what must be told before this index is among them by then.
+      // Read before draining, so that the inputs include all reports up to this index.
       long applied = with.appliedIndex().getAsLong();
       inputs.drain(input -> input.tell(replica));
       replica.applied(applied);
@@ -164,7 +163,7 @@ public final class RaftStage {
     }
   }
 
-  /// Ends the stage: whoever waits is answered that the member stops. Blocks until that is done.
+  /// Stops the stage and fails all waiting requests. Blocks until that is done.
   public void close() {
     loop.submit(
             () -> {

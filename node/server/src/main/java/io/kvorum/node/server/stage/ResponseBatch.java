@@ -10,21 +10,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/// Collects the answers of one stage's batch and gives them back with one task per event loop.
-/// Belongs to one stage.
+/// Collects the answers of one batch and delivers them with one task per event loop. Confined to
+/// one stage.
 final class ResponseBatch implements Answers {
-  /// Between so many answers a loop writes them, and so learns who does not read.
+  /// A loop yields after this many answers, so that it writes them and detects slow clients.
   private static final int CALLS_PER_TURN = 128;
 
   private final BiConsumer<Replica.OwnRequest, Answer> ownAnswers;
   private final List<Group> groups = new ArrayList<>();
 
-  /// @param ownAnswers takes answers to requests of the replica itself
+  /// @param ownAnswers receives the answers to the replica's own requests
   ResponseBatch(BiConsumer<Replica.OwnRequest, Answer> ownAnswers) {
     this.ownAnswers = ownAnswers;
   }
 
-  /// The calls of one event loop. There are few event loops, so a list of groups is searched.
+  /// The calls of one event loop. There are few loops, so a linear search is enough.
   private static final class Group {
     final EventExecutor home;
     List<PendingCall> calls = new ArrayList<>();
@@ -57,7 +57,7 @@ final class ResponseBatch implements Answers {
     return group;
   }
 
-  /// Gives back what was collected.
+  /// Delivers the collected answers.
   void flush() {
     for (Group group : groups) {
       if (!group.calls.isEmpty()) {
@@ -79,7 +79,7 @@ final class ResponseBatch implements Answers {
     }
   }
 
-  /// A call whose client can't be answered keeps no other from its answer.
+  /// Completes all calls, even if some of them throw.
   private static void completeAll(List<PendingCall> calls) {
     RuntimeException first = null;
     for (PendingCall call : calls) {

@@ -3,8 +3,7 @@ package io.kvorum.node.server.stage;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
-/// A named thread that runs one stage: it sleeps until woken, and then lets the stage do all the
-/// work that waits.
+/// The thread of one stage. It sleeps until woken, then runs all pending work.
 public final class StageThread {
   /// How long a close waits for the stage's current piece of work.
   private static final long CLOSE_TIMEOUT_MILLIS = 10_000;
@@ -17,7 +16,7 @@ public final class StageThread {
   /// One stage's work.
   @FunctionalInterface
   public interface Work {
-    /// Does what waits and says whether there was anything; the thread sleeps when there was not.
+    /// Runs the pending work. Returns false if there was none, and the thread then sleeps.
     boolean run() throws Exception;
   }
 
@@ -31,12 +30,12 @@ public final class StageThread {
     thread.start();
   }
 
-  /// Lets the thread look for work once more.
+  /// Wakes the thread to check for work.
   public void wake() {
     LockSupport.unpark(thread);
   }
 
-  /// Ends the thread after the work that waits now.
+  /// Stops the thread after the pending work.
   public void close() {
     closing = true;
     wake();

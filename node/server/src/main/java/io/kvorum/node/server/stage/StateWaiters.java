@@ -11,7 +11,7 @@ import java.util.function.ToLongFunction;
 /// Calls that wait, with a timeout, until this member's state reaches some point, such as an
 /// applied index.
 public final class StateWaiters implements StateObserver {
-  /// More than wait for a member that is a moment behind; the rest need not wait and is told so.
+  /// More than a briefly lagging member needs. Further calls continue without waiting.
   private static final int MAX_WAITING = 10_000;
 
   private final long timeoutNanos;
@@ -24,8 +24,8 @@ public final class StateWaiters implements StateObserver {
 
   private record Wait(long goal, long deadlineNanos, Runnable goOn) {}
 
-  /// @param reached how far a state is
-  /// @param heard how far the state is that waiting calls would see now
+  /// @param reached returns the progress of a view
+  /// @param heard returns the progress that a waiting call would see now
   public StateWaiters(
       long timeoutNanos,
       LongSupplier nanoTime,
@@ -37,7 +37,7 @@ public final class StateWaiters implements StateObserver {
     this.heard = heard;
   }
 
-  /// Runs it once the state is as far as the goal, or after the timeout all the same.
+  /// Runs `goOn` when the state reaches the goal, or after the timeout.
   public void until(long goal, Runnable goOn) {
     if (heard.getAsLong() < goal && maybeWait(goal, goOn)) {
       return;
@@ -80,7 +80,7 @@ public final class StateWaiters implements StateObserver {
     released.forEach(Runnable::run);
   }
 
-  /// Lets go of those who have waited too long.
+  /// Resumes the calls that have timed out.
   public void sweep() {
     if (!any) {
       return;
@@ -88,7 +88,7 @@ public final class StateWaiters implements StateObserver {
     var late = new ArrayList<Runnable>();
     synchronized (this) {
       long now = nanoTime.getAsLong();
-      // One walk: the apply stage waits for this lock.
+      // A single pass, because the apply stage waits for this lock.
       waiting.removeIf(wait -> {
         boolean isLate = now - wait.deadlineNanos() >= 0;
         if (isLate) {

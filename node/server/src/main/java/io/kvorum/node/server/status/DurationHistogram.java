@@ -11,7 +11,7 @@ public final class DurationHistogram {
   private final LongAdder nanos = new LongAdder();
 
   /// @param firstSeconds the upper bound of the first bucket
-  /// @param buckets how many have a bound; one more is for all that took longer
+  /// @param buckets the number of bounded buckets; one more holds all longer durations
   public DurationHistogram(double firstSeconds, int buckets) {
     bounds = new double[buckets];
     for (int i = 0; i < buckets; i++) {
@@ -31,7 +31,7 @@ public final class DurationHistogram {
     nanos.add(nanoseconds);
   }
 
-  /// What was counted so far, each bucket for itself.
+  /// Returns the counts so far. They are per bucket, not cumulative.
   public Read read() {
     return new Read(
         bounds.clone(),
@@ -39,7 +39,7 @@ public final class DurationHistogram {
         nanos.sum() / 1e9);
   }
 
-  /// A histogram.
-  @SuppressWarnings("ArrayRecordComponent") // handed over, and kept by nobody
+  /// A snapshot of a histogram.
+  @SuppressWarnings("ArrayRecordComponent") // the arrays are fresh copies
   public record Read(double[] bounds, long[] counts, double sumSeconds) {}
 }

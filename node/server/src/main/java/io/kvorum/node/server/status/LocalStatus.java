@@ -6,22 +6,22 @@ import java.util.concurrent.CompletableFuture;
 
 /// A running member's status. Health checks and metrics read it from any thread.
 public interface LocalStatus {
-  /// Where this member stands now; answered without a quorum.
+  /// Returns the member's current status. It needs no quorum.
   Standing standing();
 
-  /// What was counted since the start.
+  /// Returns the counters since the start.
   MemberCounters counters();
 
-  /// Whether the name in a client's certificate is that of a user: auth is on and it was asked for.
+  /// Whether a client certificate identifies a user: auth and certificate auth are both enabled.
   boolean certificatesAreUsers();
 
   /// Reads the store the way a client would: through a quorum when linearizable, else locally.
   /// Completes within the request timeout.
   CompletableFuture<Probe> probe(boolean linearizable);
 
-  /// A moment of a member.
+  /// A snapshot of a member's status.
   ///
-  /// @param leaderId 0: none is known
+  /// @param leaderId 0 if no leader is known
   /// @param clusterVersion absent until the members have agreed on one
   /// @param pendingProposals requests that wait for their entry to be applied
   record Standing(
@@ -51,21 +51,21 @@ public interface LocalStatus {
 
   /// An alarm of one member.
   ///
-  /// @param isItsOwn whether the other members go on as if there were none
+  /// @param isItsOwn whether it affects only that member
   record AlarmRaised(long memberId, Kind kind, boolean isItsOwn) {
-    /// What is wrong.
+    /// The type of an alarm.
     public enum Kind {
       NOSPACE,
       CORRUPT
     }
   }
 
-  /// What a read through the member came to.
+  /// The result of a probe.
   sealed interface Probe {
-    /// The read was answered.
+    /// The read succeeded.
     record Healthy() implements Probe {}
 
-    /// It was not.
+    /// The read failed.
     record Unhealthy(String reason) implements Probe {}
   }
 }

@@ -11,7 +11,7 @@ public final class MemberCounters {
   public final LongAdder leaderChanges = new LongAdder();
   public final LongAdder heartbeatsFailed = new LongAdder();
 
-  /// Reads that waited longer for their turn than etcd does before it asks again.
+  /// Reads that waited longer than etcd's retry interval for a read index.
   public final LongAdder readsSlow = new LongAdder();
 
   public final LongAdder leasesExpired = new LongAdder();
@@ -28,12 +28,12 @@ public final class MemberCounters {
   /// By the id of the other member.
   public final ConcurrentNavigableMap<Long, PeerCounters> peers = new ConcurrentSkipListMap<>();
 
-  /// Ranges from their request to their answer.
+  /// The latency of ranges, from request to response.
   public final DurationHistogram rangesAnswered = new DurationHistogram(0.0001, 20);
 
   public final DurationHistogram rangesRefused = new DurationHistogram(0.0001, 20);
 
-  /// Puts, deletions and writing transactions that succeeded, from their request to their answer.
+  /// The latency of successful puts, deletes and write transactions, from request to response.
   public final DurationHistogram writesAnswered = new DurationHistogram(0.0001, 20);
 
   public final DurationHistogram backups = new DurationHistogram(0.01, 17);
@@ -41,10 +41,10 @@ public final class MemberCounters {
   public final DurationHistogram hashes = new DurationHistogram(0.01, 15);
   public final DurationHistogram hashesByRevision = new DurationHistogram(0.01, 15);
 
-  /// The times to live of leases that were granted.
+  /// The TTLs of granted leases.
   public final DurationHistogram leaseLives = new DurationHistogram(1, 24);
 
-  /// Gauges: how many there are now.
+  /// This field and the following ones are gauges.
   public final LongAdder defragmenting = new LongAdder();
 
   public final LongAdder watchers = new LongAdder();

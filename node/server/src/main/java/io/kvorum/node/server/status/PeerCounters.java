@@ -2,7 +2,7 @@ package io.kvorum.node.server.status;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/// What a member counts of its traffic with one other member.
+/// The counters of the traffic with one peer.
 public final class PeerCounters {
   public final LongAdder bytesSent = new LongAdder();
   public final LongAdder bytesReceived = new LongAdder();
@@ -12,7 +12,7 @@ public final class PeerCounters {
   /// 1 while there is a connection, else 0.
   public final LongAdder connections = new LongAdder();
 
-  /// From a heartbeat to its answer: 0.1 ms to 3.3 s, as etcd's.
+  /// Heartbeat round-trip times, with etcd's buckets from 0.1 ms to 3.3 s.
   public final DurationHistogram roundTrips = new DurationHistogram(0.0001, 16);
 
   public final LongAdder snapshotsSent = new LongAdder();

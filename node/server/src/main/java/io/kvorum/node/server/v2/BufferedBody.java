@@ -5,13 +5,14 @@ import io.kvorum.node.runtime.http.HttpRequestHandler;
 import io.kvorum.node.runtime.http.UploadMemory;
 import java.io.ByteArrayOutputStream;
 
-/// A request whose body is read whole before it is answered. Long ones wait for room first.
+/// A request whose body is read completely before it is handled. A large body first waits for
+/// memory.
 abstract class BufferedBody implements HttpRequestHandler {
 
-  /// How long a body may take.
+  /// The timeout for reading a body.
   private static final long BODY_MILLIS = 60_000;
 
-  /// A body up to this length needs no room of the shared one.
+  /// A body up to this length is not charged to [UploadMemory].
   private static final int FREE_BYTES = 64 * 1024;
 
   protected final HttpReply reply;
@@ -21,14 +22,14 @@ abstract class BufferedBody implements HttpRequestHandler {
   private Room room = Room.NONE;
   private boolean over;
 
-  /// The request's share of the room for long bodies.
+  /// The state of the request's reservation for a large body.
   private enum Room {
     NONE,
     WAITING,
     TAKEN
   }
 
-  /// @param maxBytes of one body
+  /// @param maxBytes the size limit of one body
   record Limits(int maxBytes, UploadMemory room) {}
 
   protected BufferedBody(HttpReply reply, Limits limits) {
@@ -37,19 +38,19 @@ abstract class BufferedBody implements HttpRequestHandler {
     this.granted = () -> reply.loop().execute(this::roomGranted);
   }
 
-  /// Begins to read; after construction.
+  /// Starts reading. Call it after construction.
   void read() {
     reply.bodyWithin(BODY_MILLIS);
     reply.readMore();
   }
 
-  /// The body is there.
+  /// Called with the complete body.
   protected abstract void whole(byte[] body);
 
-  /// More came than a body may hold.
+  /// Called if the body exceeds the size limit.
   protected abstract void tooLong();
 
-  /// The client left before it had an answer.
+  /// Called if the client disconnects before the response.
   protected void left() {}
 
   @Override
@@ -106,6 +107,6 @@ abstract class BufferedBody implements HttpRequestHandler {
 
   @Override
   public void drain() {
-    // It ends by itself, within the time of a request.
+    // The request ends within its timeout anyway.
   }
 }

@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The fields of a request: those of its body first, then those of its query.
+/// The form fields of a request. Values in the body come before those in the query.
 final class Form {
 
   private final Map<String, List<String>> fields = new HashMap<>();
 
-  /// A body or query that is no form.
+  /// A body or query that is not a valid form.
   static final class MalformedFormException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -22,7 +22,7 @@ final class Form {
     }
   }
 
-  /// @param body as in `application/x-www-form-urlencoded`; empty: none
+  /// @param body in `application/x-www-form-urlencoded`; may be empty
   Form(byte[] body, Map<String, List<String>> query) throws MalformedFormException {
     parse(new String(body, StandardCharsets.UTF_8));
     query.forEach((name, values) -> values.forEach(value -> add(name, value)));

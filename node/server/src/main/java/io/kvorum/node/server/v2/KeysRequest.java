@@ -3,26 +3,26 @@ package io.kvorum.node.server.v2;
 import io.kvorum.node.core.kv.model.V2Command;
 import org.jspecify.annotations.Nullable;
 
-/// A request for keys, read and found to make sense.
+/// A parsed and validated request to the keys API.
 sealed interface KeysRequest {
 
-  /// Shows a node.
+  /// Reads a node.
   ///
-  /// @param quorum read what a quorum knows, else what this member knows
+  /// @param quorum whether the read is linearizable
   record Get(String path, boolean recursive, boolean quorum) implements KeysRequest {}
 
   /// Waits for changes.
   ///
-  /// @param from the index of the first that counts; 0: the next one
-  /// @param stream all of them, else one
+  /// @param from the first index to report; 0 for the next change
+  /// @param stream whether to report all changes or only the first
   record Watch(String path, boolean recursive, boolean stream, long from) implements KeysRequest {}
 
   /// Changes the tree.
   ///
-  /// @param brief leave out what the change did
+  /// @param brief whether the response omits the nodes
   record Change(V2Command command, boolean brief) implements KeysRequest {}
 
-  /// A request that makes no sense.
+  /// An invalid request.
   final class BadRequestException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -38,16 +38,16 @@ sealed interface KeysRequest {
     }
   }
 
-  /// Reads a request.
+  /// Parses a request.
   ///
-  /// @param path clean, and from the root
-  /// @param now in nanoseconds since 1970
+  /// @param path absolute and normalized
+  /// @param now in nanoseconds since the epoch
   static KeysRequest of(String method, String path, Form form, long now)
       throws BadRequestException {
     return new Fields(method, path, form, now).request();
   }
 
-  /// Reads the fields in etcd's order, so that the same one of several errors is told.
+  /// Parses the fields in etcd's order, so that a request with several errors gets the same one.
   final class Fields {
     private static final long NANOS = 1_000_000_000;
 
@@ -137,7 +137,7 @@ sealed interface KeysRequest {
       }
     }
 
-    /// Whoever asks for more than three centuries gets them.
+    /// Returns the expiry time, capped at what fits in a long: about three centuries.
     private long expiration(@Nullable Long ttl) {
       if (ttl == null) {
         return 0;
@@ -165,7 +165,7 @@ sealed interface KeysRequest {
       }
     }
 
-    /// Digits alone, up to 64 bits.
+    /// Parses an unsigned 64-bit number, without a sign.
     private static long unsigned(String text) {
       if (text.startsWith("+")) {
         throw new NumberFormatException(text);

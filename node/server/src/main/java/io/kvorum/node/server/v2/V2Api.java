@@ -18,9 +18,9 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// API v2 of a member: keys, members, machines and statistics below `/v2/`.
+/// A member's v2 API: keys, members, machines and statistics under `/v2/`.
 ///
-/// While auth is enabled, keys and members are closed: API v2 knows nothing of the users of v3.
+/// While auth is enabled, keys and members are unavailable, because the v2 API has no v3 users.
 public final class V2Api implements HttpPages {
 
   private static final String KEYS = "/v2/keys";
@@ -28,13 +28,13 @@ public final class V2Api implements HttpPages {
   private static final String MEMBER_METHODS = "GET,POST,DELETE,PUT";
   private static final String KEY_METHODS = "HEAD,GET,PUT,POST,DELETE";
 
-  /// A share of the heap for long bodies that are under way.
+  /// Large bodies in flight may use one part in this many of the heap.
   private static final int HEAP_SHARE = 32;
 
-  /// What escapes may make of a byte, and what stands around values.
+  /// Percent-encoding can triple the size of a value.
   private static final int FORM_FACTOR = 3;
 
-  /// How often it is noted who leads.
+  /// How often the statistics sample the leader.
   private static final long LOOK_MILLIS = 500;
 
   private static final int FORM_OVERHEAD = 64 * 1024;
@@ -48,8 +48,8 @@ public final class V2Api implements HttpPages {
   private final V2Stats stats;
   private final V2Expiry expiry;
 
-  /// @param name of this member
-  /// @param nanosNow since 1970
+  /// @param name this member's name
+  /// @param nanosNow nanoseconds since the epoch
   public V2Api(
       Backend backend,
       ClusterService members,
@@ -69,20 +69,20 @@ public final class V2Api implements HttpPages {
     expiry = new V2Expiry(backend, nanosNow);
   }
 
-  /// Who must follow the state machine for watches.
+  /// The observer that feeds v2 watches.
   public StateObserver observer() {
     return watches;
   }
 
-  /// Begins to look for what expires. On the Raft loop, whether pages are served or not: what one
-  /// member wrote any leader must end.
+  /// Starts key expiry on the Raft loop. It runs even if the v2 API is disabled here, because any
+  /// leader must expire the keys that other members wrote.
   public void start(EventExecutor loop) {
     expiry.start(loop);
     var _ =
         loop.scheduleWithFixedDelay(stats::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /// Whether a path is API v2's.
+  /// Whether a path belongs to the v2 API.
   public static boolean isUnder(String path) {
     return path.startsWith("/v2/");
   }
@@ -118,7 +118,7 @@ public final class V2Api implements HttpPages {
     return path.equals(page) || path.startsWith(page + "/");
   }
 
-  /// What stands behind `/v2/members/`.
+  /// Returns the part of the path after `/v2/members/`.
   private static String idIn(String path) {
     return path.length() <= MEMBERS.length() + 1 ? "" : path.substring(MEMBERS.length() + 1);
   }

@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 
-/// What became of requests for keys since the member started: changes of the whole cluster, reads
-/// of this member.
+/// Counts the results of v2 key requests since the start: the whole cluster's writes, and this
+/// member's reads.
 final class V2Counters {
 
   final LongAdder watchers = new LongAdder();

@@ -7,12 +7,12 @@ import io.kvorum.node.runtime.http.HttpAnswer;
 import java.util.List;
 import java.util.Map;
 
-/// An error of the keys API, under etcd's numbers and texts.
+/// An error of the keys API, with etcd's codes and texts.
 ///
-/// @param index that of the tree; 0 when nobody looked at it
+/// @param index the tree's index; 0 if the tree was not read
 record V2Error(int code, String message, String cause, long index) {
 
-  /// Why nobody may do anything while authentication is on.
+  /// The cause given for all requests while auth is enabled.
   static final String NO_USERS =
       "API v2 has no users here, so it is closed while authentication is on: use API v3, or switch"
           + " authentication off (auth disable)";
@@ -67,7 +67,7 @@ record V2Error(int code, String message, String cause, long index) {
     return new V2Error(212, "A TTL must be provided on refresh", "No TTL value set", 0);
   }
 
-  /// The cluster could not do it, for a reason of its own.
+  /// A failure of the cluster rather than of the request.
   static V2Error internal(String cause) {
     return new V2Error(300, "Raft Internal Error", cause, 0);
   }

@@ -9,8 +9,8 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 
-/// Changes and nodes as JSON: fields in etcd's order, what is empty left out, a line break behind
-/// the whole.
+/// Writes events and nodes as JSON: fields in etcd's order, empty ones omitted, and a trailing
+/// newline.
 final class V2EventJson {
 
   private static final long NANOS = 1_000_000_000;
@@ -34,18 +34,18 @@ final class V2EventJson {
     return json.text.append("}\n").toString();
   }
 
-  /// A change whose outcome alone is wanted.
+  /// Writes only the action of an event.
   static String action(V2Event event) {
     return "{\"action\":" + JsonText.quote(event.action().text()) + "}\n";
   }
 
-  /// A node of which the beginning is written.
+  /// A node whose JSON object is not closed yet.
   ///
-  /// @param start where its fields begin
+  /// @param start the offset of its first field
   private record Open(V2Node node, int start, Iterator<V2Node> rest) {}
 
-  /// Writes a node with all below it. Nodes may be thousands of levels deep, so those whose
-  /// children are being written wait in a list, not on the thread's stack.
+  /// Writes a node and its descendants. It uses an explicit stack, because a tree may be thousands
+  /// of levels deep.
   private void node(V2Node root) {
     var open = new ArrayDeque<Open>();
     open.push(begun(root));
@@ -105,7 +105,7 @@ final class V2EventJson {
     text.append(value);
   }
 
-  /// In RFC 3339, without zeros at the end of the fraction.
+  /// Formats a time in RFC 3339, without trailing zeros in the fraction.
   static String time(long nanos) {
     long fraction = Math.floorMod(nanos, NANOS);
     String seconds = SECONDS.format(Instant.ofEpochSecond(Math.floorDiv(nanos, NANOS)));

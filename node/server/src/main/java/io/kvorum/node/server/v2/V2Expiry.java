@@ -10,7 +10,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/// The leader's clock for nodes that expire: proposes the end of what is due. On the Raft loop.
+/// On the leader, proposes the deletion of expired nodes. Runs on the Raft loop.
 final class V2Expiry {
 
   private static final long LOOK_MILLIS = 500;
@@ -19,7 +19,7 @@ final class V2Expiry {
   private final LongSupplier nanosNow;
   private boolean proposed;
 
-  /// @param nanosNow since 1970
+  /// @param nanosNow nanoseconds since the epoch
   V2Expiry(Backend backend, LongSupplier nanosNow) {
     this.backend = backend;
     this.nanosNow = nanosNow;

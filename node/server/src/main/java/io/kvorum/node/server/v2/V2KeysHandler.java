@@ -23,10 +23,10 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.function.LongSupplier;
 
-/// One request below `/v2/keys`; everything but slow reads happens on its connection's event loop.
+/// Handles one request under `/v2/keys`. All but slow reads run on the connection's event loop.
 final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
 
-  /// A stream whose client takes nothing ends when so many changes wait for it.
+  /// A streaming watch ends when this many events are queued for its client.
   private static final int MAX_WAITING = 100;
 
   private static final String FORM = "application/x-www-form-urlencoded";
@@ -42,9 +42,9 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
   private boolean ending;
   private boolean closed;
 
-  /// What requests for keys need.
+  /// The handler's dependencies.
   ///
-  /// @param nanosNow since 1970
+  /// @param nanosNow nanoseconds since the epoch
   record Parts(
       Backend backend,
       V2Watches watches,
@@ -52,7 +52,7 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
       LongSupplier nanosNow,
       Limits limits) {}
 
-  /// @param path clean, and from the root
+  /// @param path absolute and normalized
   V2KeysHandler(Parts parts, HttpCall call, String path, HttpReply reply) {
     super(reply, parts.limits());
     this.parts = parts;
@@ -99,8 +99,8 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
 
   // ---- Changes
 
-  /// The quota does not count the tree, which must not fill the disk all the same. Files hold
-  /// overwritten rows for a while, so they may take twice as much.
+  /// The quota does not count the v2 tree, but the tree must not fill the disk. Files keep
+  /// overwritten rows for a while, so they may use twice the quota.
   private boolean hasSpaceFor(V2Command command) {
     return command instanceof V2Command.Delete
         || command instanceof V2Command.CompareAndDelete
@@ -217,7 +217,7 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
 
   // ---- Watches
 
-  /// Begins to wait from an index on; of a stream, again behind each change of the past.
+  /// Starts watching at an index. A streaming watch calls it again after each historical event.
   private void look(long from) {
     var wanted = new V2Watches.Watch(watch.path(), watch.recursive(), watch.stream(), from, this);
     watching = true;
@@ -287,8 +287,8 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
     writeNext();
   }
 
-  /// Nobody knows what the client misses: it shall ask again, perhaps another member. A whole
-  /// answer without a change would be none that clients expect.
+  /// Aborts the response, because events may have been missed. The client then retries, perhaps on
+  /// another member. Clients do not expect a complete response without an event.
   private void breakOff() {
     if (begun && !ending && !closed) {
       closed = true;
@@ -334,7 +334,7 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
     breakOff();
   }
 
-  // ---- Answers
+  // ---- Responses
 
   private void internal(ApiError error) {
     refuse(V2Error.internal(error.text()));

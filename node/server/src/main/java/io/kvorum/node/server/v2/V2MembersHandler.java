@@ -26,7 +26,7 @@ import java.util.Locale;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// A request below `/v2/members` that changes the members.
+/// Handles a membership change under `/v2/members`.
 final class V2MembersHandler extends BufferedBody {
 
   private final Backend backend;
@@ -35,7 +35,7 @@ final class V2MembersHandler extends BufferedBody {
   private final String id;
   private boolean closed;
 
-  /// @param id what stands behind `/v2/members/`
+  /// @param id the part of the path after `/v2/members/`
   V2MembersHandler(
       Backend backend,
       ClusterService members,
@@ -177,7 +177,7 @@ final class V2MembersHandler extends BufferedBody {
     }
   }
 
-  /// What comes of the call of the API that does it.
+  /// Receives the result of the underlying v3 call.
   private final class Answered<T> implements StreamObserver<T> {
     private final Consumer<T> done;
 

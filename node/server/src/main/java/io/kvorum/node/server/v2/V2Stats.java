@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.StringJoiner;
 import java.util.function.LongSupplier;
 
-/// What `/v2/stats` says of this member and of those it leads.
+/// The `/v2/stats` pages for this member and its followers.
 final class V2Stats {
 
   private static final long NANOS = 1_000_000_000;
@@ -33,7 +33,7 @@ final class V2Stats {
     return Long.toHexString(id);
   }
 
-  /// Whom this member follows, and since when it knows.
+  /// Records the current leader, and when this member first saw it.
   synchronized void look() {
     long now = backend.leader().memberId();
     if (now != leader) {
@@ -56,7 +56,7 @@ final class V2Stats {
             V2EventJson.time(leadingSince));
   }
 
-  /// As in "1h2m3.4s".
+  /// Formats a duration like "1h2m3.4s".
   private static String duration(long nanos) {
     long seconds = nanos / NANOS;
     long hours = seconds / 3_600;
@@ -72,7 +72,7 @@ final class V2Stats {
     return backend.leader().memberId() == backend.memberId();
   }
 
-  /// The others, as the leader's heartbeats find them; times in milliseconds.
+  /// Returns the followers' heartbeat statistics, with times in milliseconds.
   String followers() {
     var followers = new StringJoiner(",", "{", "}");
     for (long id : backend.cluster().members().keySet().stream().map(m -> m.value()).toList()) {

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
-/// Who waits for changes of the tree. Told by the apply stage, asked by connections; its own lock
-/// is held for as long as a look at the waiting paths takes.
+/// The watches on the v2 tree. The apply stage notifies it, and connections register with it. Its
+/// lock is held only to look up the watched paths.
 final class V2Watches implements StateObserver {
 
   private final Backend backend;
@@ -28,39 +28,39 @@ final class V2Watches implements StateObserver {
     this.counts = counts;
   }
 
-  /// One that waits. `seen` must not block.
+  /// The receiver of a watch. `seen` must not block.
   interface Client {
-    /// A change that the watch is for; called in the order of changes.
+    /// Receives a matching event. Events arrive in order.
     void seen(V2Event event);
 
-    /// The tree was replaced by a newer one, and what lies between is not known.
+    /// The tree has moved on, and the events in between are unknown.
     void lost();
   }
 
-  /// A path under watch.
+  /// A watch on a path.
   ///
-  /// @param from the index of the first change that counts
+  /// @param from the first index to report
   record Watch(String path, boolean recursive, boolean stream, long from, Client client) {}
 
-  /// What there is to say at once.
+  /// The immediate result of starting a watch.
   sealed interface Begun {
 
-    /// There will be something.
+    /// The watch is registered.
     ///
-    /// @param index that of the tree
+    /// @param index the tree's index
     record Waiting(long index) implements Begun {}
 
-    /// A change of the past was it.
+    /// An event in the history matched.
     record Found(long index, V2Event event) implements Begun {}
 
-    /// The past is no longer known.
+    /// The requested history has been cleared.
     record Cleared(V2Error error) implements Begun {}
   }
 
-  /// Begins to wait from an index on, or finds that the wait is over.
+  /// Returns a matching event from the history, or registers the watch.
   ///
-  /// The view is taken under the lock: it holds every change that was told before, so nothing falls
-  /// between what is looked up and what will be told.
+  /// The view is taken under the lock. It includes every event that was already dispatched, so no
+  /// event falls between the history and later notifications.
   synchronized Begun begin(Watch watch) {
     try (ReadView view = backend.retainView()) {
       return begin(watch, view);
@@ -88,7 +88,7 @@ final class V2Watches implements StateObserver {
     return new Begun.Waiting(index);
   }
 
-  /// The client has left.
+  /// Removes the watch of a client that has disconnected.
   synchronized void end(String path, Client client) {
     List<Watch> watches = byPath.get(path);
     if (watches != null && watches.removeIf(watch -> watch.client().equals(client))) {
@@ -144,7 +144,7 @@ final class V2Watches implements StateObserver {
     loseSight();
   }
 
-  /// Changes happened that are not told: whoever waits has to begin anew.
+  /// Ends all watches, because events were skipped. Their clients must start again.
   private synchronized void loseSight() {
     List<Watch> lost = byPath.values().stream().flatMap(List::stream).toList();
     byPath.clear();
@@ -175,8 +175,8 @@ final class V2Watches implements StateObserver {
     }
   }
 
-  /// The paths that ended with a change. If those were too many to be told, every watched path
-  /// below the change counts, although there may have been nothing.
+  /// Returns the paths that a change deleted. If there were too many to list, it returns all
+  /// watched paths under the changed node, even those that did not exist.
   private List<String> ended(Outcome.V2Done done) {
     List<String> ended = done.ended();
     return ended != null
@@ -186,12 +186,12 @@ final class V2Watches implements StateObserver {
             .toList();
   }
 
-  /// Whether what lies behind the slash hides from those who watch above it.
+  /// Whether the key has a hidden (`_`) segment after this slash. Watches above do not see it.
   private static boolean isHidden(String key, int slash) {
     return key.indexOf("/_", slash) >= 0;
   }
 
-  /// @param direct the node itself changed or ended, so watches of it alone count too
+  /// @param direct whether the node itself changed or was deleted, so non-recursive watches match
   private void notify(String path, V2Event event, boolean direct) {
     List<Watch> watches = byPath.get(path);
     if (watches == null) {

@@ -1,4 +1,4 @@
-/// API v2 of etcd: the tree of keys over plain HTTP, members and statistics beside it.
+/// etcd's v2 API over plain HTTP: the key tree, members and statistics.
 @NullMarked
 package io.kvorum.node.server.v2;
 

@@ -132,7 +132,7 @@ final class CatchUp {
     return true;
   }
 
-  /// Reads the next part of a wide revision for watchers that are at the same place of it.
+  /// Reads the next part of a wide revision, for watchers at the same position in it.
   private boolean maybeReadWide() {
     var chosen = new ArrayList<Watcher>();
     WideRevision place = null;

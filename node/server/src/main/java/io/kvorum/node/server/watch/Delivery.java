@@ -15,17 +15,17 @@ final class Delivery {
 
   private static final long TURN_BYTES = 1 << 20;
 
-  /// Between two turns while connections are congested: clients that read keep up with that.
+  /// The pause between turns while connections are congested. Reading clients keep up at this pace.
   private static final long PAUSE_MILLIS = 100;
 
   private final EventExecutor home;
   private final BooleanSupplier congested;
   private final Consumer<WatchStream> ready;
 
-  /// Belongs to the event loop. Invariant: unless it is empty, a turn is to come.
+  /// Confined to the event loop. Invariant: if it is not empty, a turn is scheduled.
   private final ArrayDeque<WatchStream.Parcel> waiting = new ArrayDeque<>();
 
-  /// @param ready told of a stream that takes more, if watchers wait for that
+  /// @param ready called when a stream with stalled watchers has room again
   Delivery(EventExecutor home, Consumer<WatchStream> ready, BooleanSupplier congested) {
     this.congested = congested;
     this.home = home;
@@ -60,7 +60,7 @@ final class Delivery {
 
   private void goOnLater() {
     if (home instanceof EventLoop loop) {
-      // What is scheduled runs after the loop has looked at its connections; a task, before.
+      // A scheduled task runs after the loop's I/O. A plain task would run before it.
       var _ =
           loop.schedule(
               this::takeTurn, congested.getAsBoolean() ? PAUSE_MILLIS : 0, TimeUnit.MILLISECONDS);

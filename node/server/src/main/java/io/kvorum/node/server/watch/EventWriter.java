@@ -7,12 +7,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Converts events to protobuf, at most once in each form, however many watchers receive them.
 final class EventWriter {
-  /// What a key and value cost beside their bytes.
+  /// The overhead of a key-value pair beyond its bytes.
   private static final int OVERHEAD_BYTES = 64;
 
   private EventWriter() {}
 
-  /// An event with what has been written of it.
+  /// An event with its cached protobuf forms.
   static final class Written {
     private final Event event;
     private io.kvorum.node.proto.mvcc.@Nullable Event plain;
@@ -39,7 +39,7 @@ final class EventWriter {
       return plain;
     }
 
-    /// About how many bytes a watcher costs that gets it.
+    /// The approximate size of the event in a response.
     long bytes(boolean previousWanted) {
       KeyValue previous = event.previous();
       return bytesOf(event.current())

@@ -40,8 +40,7 @@ public final class LocalWatch implements AutoCloseable {
     }
   }
 
-  /// The next response: the first says that the watch is created, one that it is cancelled is the
-  /// last.
+  /// Blocks for the next response. The first confirms the creation, and a cancellation is the last.
   public WatchResponse take() throws InterruptedException {
     WatchResponse response = responses.take();
     if (response.getCancelReason().equals(CancelReason.NO_MEMORY)) {

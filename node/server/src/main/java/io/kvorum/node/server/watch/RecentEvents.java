@@ -9,7 +9,8 @@ import java.util.function.Consumer;
 /// during a read: a permanent ring buffer would outlive the young generation and fill the old one
 /// with garbage.
 final class RecentEvents {
-  /// At a full load of small writes this is several read times; beyond, the store is read again.
+  /// Enough for several reads under a full load of small writes. Beyond it, the store is read
+  /// again.
   private static final int MAX_EVENTS = 16_384;
 
   private static final long MAX_BYTES = 16 << 20;
@@ -24,8 +25,8 @@ final class RecentEvents {
 
   /// The events of one applied batch.
   ///
-  /// @param revision of the state behind it
-  /// @param bytes about what the events hold
+  /// @param revision the revision after the batch
+  /// @param bytes the approximate size of the events
   record Batch(List<Event> events, long revision, long bytes) {}
 
   RecentEvents(long revision) {

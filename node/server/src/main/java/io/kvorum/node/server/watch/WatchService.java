@@ -22,11 +22,11 @@ import io.netty.util.internal.ThreadExecutorMap;
 /// The gRPC Watch service. It reads the next request only when the stream has room for a response,
 /// so responses cannot pile up for a client that never reads.
 public final class WatchService extends WatchGrpc.WatchImplBase {
-  /// Below this many bytes in a connection's buffer the stream takes more: enough for a burst of
-  /// events to leave in large writes.
+  /// The stream is ready while the connection buffers less than this. It lets a burst of events go
+  /// out in large writes.
   private static final int READY_BYTES = 256 << 10;
 
-  /// So much of a stream's requests may wait for the hub, and what each counts beside its bytes.
+  /// The bytes of requests that a stream may queue for the hub, and the overhead charged for each.
   private static final int AHEAD_BYTES = 64 << 10;
 
   private static final int REQUEST_BYTES = 1 << 10;
@@ -148,7 +148,7 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
               request.getStartRevision()));
     }
 
-    /// An empty key stands for the lowest one.
+    /// An empty key means the lowest key.
     private static KeyRange range(WatchCreateRequest request) {
       ByteString key = request.getKey();
       Bytes start = Bytes.wrap(key.isEmpty() ? new byte[1] : key.toByteArray());
@@ -170,8 +170,8 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
       onCancelled();
     }
 
-    /// The client sends no more requests; what it watches goes on until it leaves, as with etcd. A
-    /// JSON client has to end its body to be understood.
+    /// After a half-close the watches continue until the client disconnects, as in etcd. JSON
+    /// clients depend on this, because they must end their request body.
     @Override
     public void onCompleted() {}
 

@@ -21,7 +21,7 @@ final class WatchStream {
   private final Client client;
   private final AtomicLong pendingBytes = new AtomicLong();
 
-  /// Fields of the hub.
+  /// Confined to the hub's thread.
   private final TreeMap<Long, Watcher> watchers = new TreeMap<>();
 
   private List<WatchResponse> outgoing = new ArrayList<>();
@@ -29,7 +29,7 @@ final class WatchStream {
   private long nextId;
   private long watcherBytes;
 
-  /// The bytes of whole wide revisions that the connection has not taken.
+  /// The bytes of unfragmented wide revisions that the connection has not accepted yet.
   private long wideBytes;
 
   private @Nullable Runnable receipt;
@@ -37,14 +37,14 @@ final class WatchStream {
   /// Written by the hub.
   private volatile boolean closed;
 
-  /// Whether some watcher waits for this stream to take more.
+  /// Whether a watcher is waiting for this stream to have room.
   private volatile boolean lagging;
 
-  /// The client's side of a stream; called on the stream's event loop, but for `isReady`.
+  /// The client's side of a stream. All methods but `isReady` run on the stream's event loop.
   interface Client {
     void send(WatchResponse response);
 
-    /// Whether the connection takes more now; from any thread.
+    /// Whether the connection has room. Thread-safe.
     boolean isReady();
   }
 
@@ -80,7 +80,7 @@ final class WatchStream {
     return watcherBytes;
   }
 
-  /// The id for a watcher that asks for none; skips those that were asked for.
+  /// Returns the next automatic watch id, skipping ids that are in use.
   long newId() {
     while (watchers.containsKey(nextId)) {
       nextId++;
@@ -118,22 +118,23 @@ final class WatchStream {
     lagging = now;
   }
 
-  /// Adds to what the next flush hands over; true if it is the first.
+  /// Queues a response for the next flush. Returns true if it is the first.
   boolean add(WatchResponse response, long bytes) {
     outgoing.add(response);
     outgoingBytes += bytes;
     return outgoing.size() == 1;
   }
 
-  /// What to run when the next flush has been written.
+  /// Sets a callback to run once the next flush is written.
   void setReceipt(Runnable next) {
     receipt = next;
   }
 
-  /// What a flush hands over.
+  /// The responses of one flush.
   record Parcel(
       WatchStream stream, List<WatchResponse> responses, long bytes, @Nullable Runnable receipt) {
-    /// On the stream's event loop; true if the hub should look at the stream again.
+    /// Writes the responses, on the stream's event loop. Returns true if stalled watchers can
+    /// resume.
     boolean write() {
       for (WatchResponse response : responses) {
         stream.client.send(response);

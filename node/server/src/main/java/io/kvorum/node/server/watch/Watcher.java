@@ -20,7 +20,7 @@ final class Watcher {
   private long lastSentNanos;
   private @Nullable WideRevision wide;
 
-  /// The events of the batch under way that this watcher wants.
+  /// The events of the current batch that this watcher wants.
   private List<EventWriter.Written> batch = new ArrayList<>();
 
   /// The options of a watch.
@@ -37,7 +37,7 @@ final class Watcher {
       boolean previous,
       boolean progress,
       boolean fragment) {
-    /// What a watcher takes beside its keys, with its places in stream and index.
+    /// The memory of a watcher beyond its keys, including its entries in the stream and the index.
     private static final long OVERHEAD_BYTES = 512;
 
     long bytes() {
@@ -115,7 +115,7 @@ final class Watcher {
     ENDED
   }
 
-  /// The revision it is at, if that is read in parts.
+  /// Its progress through a wide revision, or null if it is not in one.
   @Nullable WideRevision wide() {
     return wide;
   }
@@ -144,7 +144,7 @@ final class Watcher {
     lastSentNanos = nowNanos;
   }
 
-  /// Notes an event of the batch if it is wanted; true if it is the first of the batch.
+  /// Adds a wanted event to the batch. Returns true if it is the first.
   boolean note(EventWriter.Written written) {
     Event event = written.event();
     if (event.revision() < next || !options.wants(event)) {

@@ -7,19 +7,21 @@ import io.kvorum.node.core.invariant.Invariant;
 final class WholeRevisions {
   private final long capacity;
 
-  /// Invariant: what all watchers have collected and all streams have not taken.
+  /// Invariant: the bytes that watchers have buffered plus those that connections have not
+  /// accepted.
   private long taken;
 
   WholeRevisions(long capacity) {
     this.capacity = capacity;
   }
 
-  /// Whether one more may begin: one that gave way before begins only alone.
+  /// Whether another watcher may start buffering. A postponed one starts only if no memory is in
+  /// use.
   boolean hasRoom(boolean postponed) {
     return postponed ? taken == 0 : taken < capacity;
   }
 
-  /// Takes room for a part of a revision; false if there is none.
+  /// Reserves memory for a part of a revision. Returns false if there is not enough.
   boolean maybeTake(long bytes) {
     if (taken + bytes > capacity) {
       return false;
@@ -33,7 +35,7 @@ final class WholeRevisions {
     Invariant.check(taken >= 0, "room is given back once", taken);
   }
 
-  /// Whether nobody but the holder of so many bytes has any.
+  /// Whether the caller, which holds this many bytes, is the only holder.
   boolean isAlone(long bytes) {
     return taken == bytes;
   }

@@ -34,7 +34,7 @@ final class WideRevision {
     return sinceNanos;
   }
 
-  /// The change of the revision that the next part begins with.
+  /// The sub-revision at which the next part starts.
   int nextSub() {
     return nextSub;
   }
@@ -44,7 +44,7 @@ final class WideRevision {
     begun = true;
   }
 
-  /// Whether parts of it have been read, and are with the client or collected.
+  /// Whether some parts have been read, and sent or buffered.
   boolean isBegun() {
     return begun;
   }
@@ -57,7 +57,7 @@ final class WideRevision {
     sentFragments = true;
   }
 
-  /// Whether it had to give way to others, and waits until they are done.
+  /// Whether it yielded its memory to other watchers, and waits for them to finish.
   boolean isPostponed() {
     return postponed;
   }
