@@ -71,7 +71,7 @@ public final class Main {
     return message == null ? failure.toString() : message;
   }
 
-  /// Warnings go to stderr, where they don't mix with what commands print.
+  /// Sends warnings to stderr, so that they do not mix with a command's output.
   private static void quietLogs() {
     Logger root = (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
     LoggerContext context = root.getLoggerContext();

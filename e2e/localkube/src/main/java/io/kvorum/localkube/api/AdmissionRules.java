@@ -16,7 +16,7 @@ final class AdmissionRules {
 
   private static final String DEFINITIONS = "customresourcedefinitions.apiextensions.k8s.io";
 
-  /// Resources whose updates must say which version they are based on.
+  /// Resources whose updates must include a resourceVersion.
   private static final Set<String> VERSIONED =
       Set.of("leases.coordination.k8s.io", "poddisruptionbudgets.policy");
 

@@ -91,7 +91,7 @@ public final class ApiException extends RuntimeException {
         details(type, name));
   }
 
-  /// A conflict with the owners of fields; each cause names one field.
+  /// A server-side apply conflict. Each cause names one field.
   public static ApiException applyConflict(List<Conflict> conflicts) {
     ObjectNode details = Json.object();
     ArrayNode causes = details.putArray("causes");

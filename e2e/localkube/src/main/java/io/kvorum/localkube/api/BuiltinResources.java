@@ -12,9 +12,9 @@ import java.util.stream.Stream;
 /// The built-in Kubernetes resources that this server supports.
 final class BuiltinResources {
 
-  /// One resource a row, in the order of discovery: apiVersion, kind, plural, scope, and lists of
-  /// short names, categories, subresources, selectable fields and verbs. An indented line continues
-  /// the row. `policy/v1beta1` is for kubectl 1.20.
+  /// One row per resource, in discovery order: apiVersion, kind, plural, scope, and lists of short
+  /// names, categories, subresources, selectable fields and verbs. An indented line continues the
+  /// row. `policy/v1beta1` is for kubectl 1.20.
   private static final String TABLE =
       """
       v1 Namespace namespaces cluster short=ns sub=status,finalize

@@ -10,7 +10,7 @@ import java.util.Map;
 /// Versions differ only in their apiVersion. Events are the exception: some fields have two names.
 final class Conversion {
 
-  /// Names of the same fields: in events.k8s.io, and as kept.
+  /// Maps the field names of events.k8s.io to the stored field names.
   private static final Map<String, String> EVENT_FIELDS =
       Map.of(
           "note", "message",
@@ -23,7 +23,7 @@ final class Conversion {
 
   private Conversion() {}
 
-  /// The object as a request of this type sees it; the same object when nothing differs.
+  /// Converts a stored object to the requested version. Returns the same instance if they match.
   static ObjectNode show(ObjectNode stored, ResourceType type) {
     if (Json.text(stored, "apiVersion").equals(type.apiVersion())) {
       return stored;
@@ -36,7 +36,7 @@ final class Conversion {
     return shown;
   }
 
-  /// The object as it is kept. Changes the object.
+  /// Converts an object to its stored version, in place.
   static ObjectNode keep(ObjectNode object, ResourceType type, String storedVersion) {
     if (isEvent(type)) {
       EVENT_FIELDS.forEach((outside, kept) -> rename(object, outside, kept));

@@ -66,8 +66,8 @@ final class CrdRules implements KindRules {
     }
   }
 
-  /// Kubernetes keeps no priority of 0, so that `kubectl apply` of a file that states one finds a
-  /// difference for ever.
+  /// Kubernetes drops a priority of 0, so `kubectl apply` of a file that sets one always finds a
+  /// difference.
   private static void dropZeroPriorities(ObjectNode definition) {
     for (JsonNode version : Json.items(definition, "spec", "versions")) {
       for (JsonNode column : Json.items(version, "additionalPrinterColumns")) {
@@ -110,7 +110,7 @@ final class CrdRules implements KindRules {
     for (int i = 0; i < versions.size(); i++) {
       String path = "spec.versions[" + i + "]";
       label(versions.get(i), "name", path + ".name", errors);
-      // Kubernetes itself keeps what belongs to a single version beside the versions.
+      // For a CRD with one version, Kubernetes reports these errors under `spec`, not the version.
       boolean single = versions.size() == 1;
       schema(versions.get(i), single ? "spec.validation" : path + ".schema", errors);
       columns(versions.get(i), single ? "spec" : path, errors);

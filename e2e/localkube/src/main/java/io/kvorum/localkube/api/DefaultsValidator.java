@@ -23,7 +23,7 @@ final class DefaultsValidator {
     this.rules = rules;
   }
 
-  /// The rules, if there are any, are those compiled from the same source.
+  /// `rules`, if present, must have been compiled from `source`.
   static List<FieldError> check(ObjectNode source, Optional<CelRules> rules, String path) {
     var defaults = new DefaultsValidator(rules);
     defaults.visit(

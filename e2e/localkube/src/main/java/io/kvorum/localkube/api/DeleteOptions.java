@@ -18,7 +18,7 @@ public record DeleteOptions(
     String resourceVersion,
     boolean dryRun) {
 
-  /// What happens to the objects that a deleted one owns.
+  /// What happens to the dependents of a deleted object.
   public enum Propagation {
     BACKGROUND,
     FOREGROUND,

@@ -21,10 +21,10 @@ final class Deletion {
     this.rules = rules;
   }
 
-  /// What became of the object.
+  /// The result of a delete.
   ///
-  /// @param object its last or present state
-  /// @param gone true when it is removed already
+  /// @param object the object's last or current state
+  /// @param gone whether the object has been removed
   record Result(ObjectNode object, boolean gone) {}
 
   Result delete(ObjectRef target, DeleteOptions options) {
@@ -63,7 +63,7 @@ final class Deletion {
         && Json.number(object, 0, "metadata", "deletionGracePeriodSeconds") == 0;
   }
 
-  /// The object with its deletion requested.
+  /// Marks the object for deletion.
   private static ObjectNode marked(ObjectNode object, ObjectRef target, DeleteOptions options) {
     ObjectNode metadata = Json.with(object, "metadata");
     long grace = grace(object, target, options);

@@ -8,7 +8,7 @@ import java.util.List;
 /// Computes PodDisruptionBudgets, and rejects evictions that would violate one.
 public final class Disruptions {
 
-  /// What a budget allows at the moment.
+  /// The current numbers of a PodDisruptionBudget.
   public record Budget(long expected, long desired, long healthy, long allowed) {}
 
   private final ResourceApi api;

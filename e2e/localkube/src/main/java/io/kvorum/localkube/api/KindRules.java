@@ -11,7 +11,7 @@ interface KindRules {
   /// A kind without rules of its own.
   KindRules NONE = new KindRules() {};
 
-  /// Sets the fields that a create and an update both set.
+  /// Sets defaults on both create and update.
   default void prepare(ObjectNode object) {}
 
   default void prepareCreate(ObjectNode object) {

@@ -45,7 +45,7 @@ final class Metadata {
     return Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
   }
 
-  /// Gives a new object its name, namespace and identity.
+  /// Sets a new object's name, namespace and server-generated fields.
   static void prepareCreate(ObjectNode object, ResourceType type, String namespace) {
     ObjectNode metadata = Json.with(object, "metadata");
     if (Json.text(metadata, "name").isEmpty() && Json.has(metadata, "generateName")) {

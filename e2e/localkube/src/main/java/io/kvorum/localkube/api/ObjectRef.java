@@ -9,7 +9,7 @@ import io.kvorum.localkube.store.ObjectKey;
 /// @param subresource such as `status`, or ""
 public record ObjectRef(ResourceType type, String namespace, String name, String subresource) {
 
-  /// In place of a subresource: the object with its status, which only this server itself writes.
+  /// A pseudo-subresource for the object including its status. Only this server writes it.
   public static final String WHOLE = "*";
 
   /// Refers to an existing object as a whole.
@@ -21,7 +21,8 @@ public record ObjectRef(ResourceType type, String namespace, String name, String
         "");
   }
 
-  /// Throws a conflict if the client expects another value of a metadata field. "" expects none.
+  /// Throws a conflict if the client expects another value of a metadata field. An empty `expected`
+  /// skips the check.
   void checkPrecondition(String field, String expected, String actual) {
     if (!expected.isEmpty() && !expected.equals(actual)) {
       throw ApiException.conflict(

@@ -41,7 +41,7 @@ public final class ObjectWatch implements AutoCloseable {
         first.add(new Event("ADDED", Conversion.show(each.object(), type), each.version())));
   }
 
-  /// The next event, or null when there was none in time.
+  /// The next event, or null on timeout.
   public @Nullable Event poll(long timeoutMillis) throws InterruptedException {
     Event initial = first.poll();
     if (initial != null) {

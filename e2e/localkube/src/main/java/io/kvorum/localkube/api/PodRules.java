@@ -24,7 +24,7 @@ final class PodRules implements KindRules {
   private static final Set<String> STANDARD_RESOURCES =
       Set.of("cpu", "memory", "ephemeral-storage");
 
-  /// How long a Pod stays bound to a node that is lost, unless it says otherwise.
+  /// The default time for which a Pod tolerates an unreachable node.
   private static final int LOST_NODE_SECONDS = 300;
 
   @Override
@@ -51,7 +51,7 @@ final class PodRules implements KindRules {
     status.put("qosClass", qualityOfService(spec));
   }
 
-  /// Defaults that depend on other fields; Pod templates get them, too.
+  /// Sets the defaults that depend on other fields. Also used for Pod templates.
   static void prepareSpec(ObjectNode spec) {
     for (String list : List.of("containers", "initContainers")) {
       for (JsonNode each : Json.items(spec, list)) {
@@ -202,7 +202,7 @@ final class PodRules implements KindRules {
     return Json.same(now, then) ? List.of() : List.of(FieldError.forbidden("spec", FROZEN));
   }
 
-  /// The part of a spec that never changes.
+  /// The immutable part of a Pod's spec.
   private static ObjectNode frozen(ObjectNode pod) {
     ObjectNode spec = Json.with(pod.deepCopy(), "spec");
     spec.remove(List.of("activeDeadlineSeconds", "tolerations", "terminationGracePeriodSeconds"));

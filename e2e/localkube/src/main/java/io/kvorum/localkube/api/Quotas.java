@@ -21,7 +21,7 @@ final class Quotas {
 
   private Quotas() {}
 
-  /// Throws if the object, new or changed, takes more than a quota of its namespace has left.
+  /// Throws if creating or updating the object would exceed a quota of its namespace.
   static void admit(ObjectStore store, ResourceType type, ObjectNode object) {
     String namespace = Json.text(object, "metadata", "namespace");
     if (!type.namespaced()) {
@@ -76,7 +76,8 @@ final class Quotas {
         : "";
   }
 
-  /// What an object takes of a resource; a missing node for each container that does not say.
+  /// The amounts of a resource that an object uses. A container that sets none gives a missing
+  /// node.
   private static List<JsonNode> amounts(String resource, ResourceType type, ObjectNode object) {
     if (resource.equals(type.qualified()) || resource.equals("count/" + type.qualified())) {
       return List.of(IntNode.valueOf(1));
@@ -91,7 +92,7 @@ final class Quotas {
     String wanted =
         "/resources/%s/%s"
             .formatted(name.group(1) == null ? "requests" : name.group(1), name.group(2));
-    // A container without a request asks for its limit.
+    // A container's request defaults to its limit.
     return Json.items(object, "spec", "containers").stream()
         .map(each ->
             each.at(

@@ -26,7 +26,7 @@ public final class ResourceApi {
   private final Writes writes;
   private final Deletion deletion;
 
-  /// @param serviceAddresses gives a Service its address, from namespace and name
+  /// @param serviceAddresses returns a Service's cluster IP, given its namespace and name
   public ResourceApi(ObjectStore store, BinaryOperator<String> serviceAddresses) {
     this.store = store;
     this.rules = new AdmissionRules(store, catalogue, serviceAddresses);
@@ -52,18 +52,18 @@ public final class ResourceApi {
     return store.get(target.key()).map(found -> Conversion.show(found.object(), target.type()));
   }
 
-  /// All objects of a type in a namespace, or ("") in all; for controllers.
+  /// All objects of a type in a namespace, or in all namespaces for "". For controllers.
   public List<ObjectNode> all(ResourceType type, String namespace) {
     return store.list(type.storage(), namespace).items().stream()
         .map(StoredObject::object)
         .toList();
   }
 
-  /// A list as a client asks for it.
+  /// Serves a list request.
   ///
-  /// @param limit at most so many, or 0 for all
-  /// @param token continues an earlier list, or ""
-  /// @param exact the version it must be as of, or 0 for the present
+  /// @param limit the page size, or 0 for no limit
+  /// @param token the continue token, or ""
+  /// @param exact the resource version to list at, or 0 for the latest
   public Page list(
       ResourceType type, String namespace, Selector selector, int limit, String token, long exact) {
     Continuation from = Continuation.parse(token);
@@ -171,7 +171,7 @@ public final class ResourceApi {
     return Conversion.show(writes.patch(target, patch, options), target.type());
   }
 
-  /// Changes an object by a function of its present state; for controllers.
+  /// Updates an object by applying a function to its current state. For controllers.
   public ObjectNode modify(
       ObjectRef target, UnaryOperator<ObjectNode> change, WriteOptions options) {
     return writes.modify(target, change, options);

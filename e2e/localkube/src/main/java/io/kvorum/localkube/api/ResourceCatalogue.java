@@ -71,7 +71,7 @@ public final class ResourceCatalogue {
         .toList();
   }
 
-  /// `v2` before `v1`, released before beta before alpha.
+  /// Ranks GA above beta above alpha, and then `v2` above `v1`.
   private static int rank(String version) {
     String digits = version.replaceAll("^v(\\d+).*", "$1");
     int major = digits.matches("\\d{1,4}") ? Integer.parseInt(digits) : 0;

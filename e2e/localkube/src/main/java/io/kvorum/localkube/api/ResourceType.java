@@ -27,7 +27,7 @@ public record ResourceType(
     List<String> selectable,
     @Nullable Custom custom) {
 
-  /// How a resource is called.
+  /// The names of a resource.
   public record Names(
       String kind,
       String plural,
@@ -35,10 +35,10 @@ public record ResourceType(
       List<String> shortNames,
       List<String> categories) {}
 
-  /// A custom resource's own printing, scaling and versions.
+  /// The printer columns, scale paths and storage version of a custom resource.
   ///
-  /// @param storage the version in which objects are kept
-  /// @param rules its CEL rules, compiled when first asked for; empty when it has none
+  /// @param storage the version in which objects are stored
+  /// @param rules its CEL rules, compiled on first use; empty if it has none
   public record Custom(
       List<JsonNode> printerColumns,
       @Nullable JsonNode scale,
@@ -74,17 +74,17 @@ public record ResourceType(
     return group.isEmpty() ? names.plural() : names.plural() + "." + group;
   }
 
-  /// Under which resource the store keeps the objects; both kinds of events are the same objects.
+  /// The resource name in the store. Both Event APIs share the same objects.
   public String storage() {
     return qualified().equals("events.events.k8s.io") ? "events" : qualified();
   }
 
-  /// True when a change of spec counts in metadata.generation.
+  /// Whether a change to the spec increments `metadata.generation`.
   public boolean counted() {
     return custom != null || COUNTED.contains(qualified());
   }
 
-  /// The apiVersion in which objects are kept.
+  /// The apiVersion in which objects are stored.
   String storedVersion() {
     if (custom != null) {
       return group + "/" + custom.storage();

@@ -33,7 +33,7 @@ final class Scales {
     return scale;
   }
 
-  /// Takes over the replicas that a Scale asks for. Changes the object.
+  /// Copies the replica count from a Scale into the object, in place.
   static void set(ObjectNode object, ObjectNode scale, ResourceType type) {
     long replicas = Json.number(scale, 0, "spec", "replicas");
     String[] path = path(type, "specReplicasPath");

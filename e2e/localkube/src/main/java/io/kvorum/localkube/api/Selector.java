@@ -17,7 +17,8 @@ public final class Selector {
   private static final Pattern EQUALITY = Pattern.compile("([^\\s!=]+)\\s*(==|=|!=)\\s*([^\\s]*)");
   private static final Pattern PRESENCE = Pattern.compile("(!?)\\s*([^\\s!=()]+)");
 
-  /// One requirement: `in` means one of the values, `exists` and its negation have none.
+  /// One requirement. If `exists` is set, it tests for the key and has no values. Otherwise the
+  /// value must be one of `values`.
   private record Requirement(String key, boolean negated, boolean exists, List<String> values) {
     boolean holds(boolean present, String value) {
       return negated != (exists ? present : present && values.contains(value));

@@ -13,7 +13,7 @@ import java.util.function.BinaryOperator;
 /// Defaults and validates Services, and assigns their cluster IP.
 final class ServiceRules implements KindRules {
 
-  /// Gives a Service its address, from namespace and name.
+  /// Returns a Service's cluster IP, given its namespace and name.
   private final BinaryOperator<String> addresses;
 
   ServiceRules(BinaryOperator<String> addresses) {

@@ -108,7 +108,7 @@ final class SimpleRules {
     }
   }
 
-  /// A budget says how many Pods stay or how many may be missing, not both.
+  /// A PodDisruptionBudget may set `minAvailable` or `maxUnavailable`, but not both.
   static final class Budgets implements KindRules {
     @Override
     public List<FieldError> check(ObjectNode budget) {
@@ -121,7 +121,7 @@ final class SimpleRules {
     }
   }
 
-  /// An event lives in the namespace of what it is about.
+  /// An Event must be in the namespace of its involved object.
   static final class Events implements KindRules {
     @Override
     public List<FieldError> check(ObjectNode event) {

@@ -24,11 +24,12 @@ final class StructuralSchema {
 
   private static final List<String> JUNCTORS = List.of("allOf", "anyOf", "oneOf");
 
-  /// Parts of JSON Schema that Kubernetes does not have.
+  /// JSON Schema keywords that Kubernetes does not support.
   private static final List<String> UNSUPPORTED =
       List.of("$ref", "definitions", "dependencies", "patternProperties", "additionalItems", "id");
 
-  /// What a schema below a junctor leaves to the one above, and what it must be there.
+  /// The keywords that are forbidden inside a junctor (`allOf`, `anyOf`, `oneOf`, `not`), each with
+  /// the word for its error message.
   private static final Map<String, String> DECLARATIONS =
       new TreeMap<>(
           Map.of(
@@ -47,7 +48,7 @@ final class StructuralSchema {
 
   private StructuralSchema() {}
 
-  /// What is wrong with the schema of whole objects.
+  /// Validates the root schema of a resource.
   static List<FieldError> check(ObjectNode root, String path) {
     var check = new StructuralSchema();
     if (Json.flag(root, "nullable")) {

@@ -15,7 +15,7 @@ final class Validator {
 
   private Validator() {}
 
-  /// Throws when the object, or its change, is not allowed; `before` is null for a new object.
+  /// Throws if the object or the update is invalid. `before` is null for a new object.
   static void check(
       ObjectNode object, @Nullable ObjectNode before, ResourceType type, KindRules rules) {
     var errors = new ArrayList<FieldError>(Metadata.check(object, type));

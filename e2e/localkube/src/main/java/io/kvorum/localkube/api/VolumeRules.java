@@ -20,7 +20,7 @@ final class VolumeRules {
 
   private VolumeRules() {}
 
-  /// Claims: the default class, protection while in use, and a spec that only grows.
+  /// A claim gets the default StorageClass and a protection finalizer. Its size can only grow.
   static final class Claims implements KindRules {
 
     private final ObjectStore store;
@@ -96,7 +96,7 @@ final class VolumeRules {
           .isPresent();
     }
 
-    /// A claim may be given its volume, and may grow.
+    /// The immutable part of a claim's spec: everything except its volume name and size.
     private static ObjectNode frozen(ObjectNode claim) {
       ObjectNode spec = Json.with(claim.deepCopy(), "spec");
       spec.remove(List.of("resources", "volumeName"));
@@ -108,7 +108,7 @@ final class VolumeRules {
     }
   }
 
-  /// Volumes: available until a claim has them.
+  /// A PersistentVolume is Available until it is bound to a claim.
   static final class Volumes implements KindRules {
 
     @Override

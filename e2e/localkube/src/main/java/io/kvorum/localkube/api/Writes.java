@@ -60,7 +60,7 @@ final class Writes {
     return insert(object, type, namespace, options, null);
   }
 
-  /// Stores a new object; `applied` is its manager when it came by an apply.
+  /// Stores a new object. `applied` is the field manager if this is a server-side apply.
   private ObjectNode insert(
       ObjectNode object,
       ResourceType type,
@@ -135,7 +135,7 @@ final class Writes {
         });
   }
 
-  /// Changes an object by a function of its present state; for controllers.
+  /// Updates an object by applying a function to its current state. For controllers.
   ObjectNode modify(ObjectRef target, UnaryOperator<ObjectNode> change, WriteOptions options) {
     return retrying(
         target,
@@ -245,7 +245,7 @@ final class Writes {
     };
   }
 
-  // ---- the common way ----
+  // ---- shared steps ----
 
   /// One attempt to change a live object. Returns empty after a concurrent change.
   private interface Attempt {
@@ -311,7 +311,8 @@ final class Writes {
     };
   }
 
-  /// A write of `status` changes only that, a write of the object everything else.
+  /// A write to the `status` subresource changes only the status. A write to the object changes
+  /// everything else.
   private static ObjectNode narrowed(ObjectNode object, ObjectNode before, ObjectRef target) {
     if (target.subresource().equals(ObjectRef.WHOLE)) {
       return object;

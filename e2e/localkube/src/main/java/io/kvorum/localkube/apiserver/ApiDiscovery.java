@@ -13,7 +13,7 @@ import java.util.TreeSet;
 /// and the aggregated format.
 final class ApiDiscovery {
 
-  /// The Kubernetes version whose behaviour this server has.
+  /// The Kubernetes version that this server emulates.
   static final String KUBERNETES_VERSION = "v1.32.4";
 
   private final ResourceCatalogue catalogue;

@@ -121,7 +121,7 @@ public final class ApiServer implements AutoCloseable {
     return tokens.authenticate(header.substring(7).strip()).orElseThrow(ApiException::unauthorized);
   }
 
-  /// `kubectl --as`: the administrator may act as anybody.
+  /// Implements `kubectl --as`. Only the administrator may impersonate other users.
   private static UserInfo impersonated(HttpRequest request, UserInfo user) {
     String wanted = request.header("impersonate-user");
     if (wanted.isEmpty()) {

@@ -19,7 +19,7 @@ final class LogHandler {
 
   private static final int BUFFER_BYTES = 64 << 10;
 
-  /// How soon new output reaches a follower.
+  /// The polling interval for `--follow`.
   private static final long FOLLOW_MILLIS = 200;
 
   private LogHandler() {}

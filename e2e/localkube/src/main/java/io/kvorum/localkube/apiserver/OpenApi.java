@@ -22,7 +22,7 @@ final class OpenApi {
 
   private static final String KIND = "x-kubernetes-group-version-kind";
 
-  /// Groups whose own names are longer than those of their types' definitions.
+  /// The prefix of the OpenAPI definition names of built-in types.
   private static final String PREFIX = "io.k8s.api.";
 
   private final ResourceCatalogue catalogue;
@@ -166,7 +166,7 @@ final class OpenApi {
     return schema;
   }
 
-  /// A schema in OpenAPI's notation; named types below it become references.
+  /// Converts a schema to OpenAPI. Nested named types become references.
   private static ObjectNode built(Schema schema, String reference) {
     ObjectNode node = Json.object();
     String type = schema.type().name().toLowerCase(Locale.ROOT);

@@ -129,7 +129,7 @@ final class OpenApiProto {
     }
   }
 
-  /// A vendor extension; its value is YAML, which JSON is.
+  /// Writes a vendor extension. Its value must be YAML, and JSON is valid YAML.
   private static void extension(CodedOutputStream out, int field, String name, JsonNode holder)
       throws IOException {
     JsonNode value = Json.at(holder, name);

@@ -6,9 +6,9 @@ import java.util.Optional;
 /// Locates the log files of containers.
 public interface PodLogs {
 
-  /// The output of the running or latest process of a container, or of the one before.
+  /// The log of a container's current or latest run, or of the previous run.
   Optional<Path> file(String namespace, String pod, String container, boolean previous);
 
-  /// True while the process that writes the file runs.
+  /// Whether the process that writes the log is still running.
   boolean growing(String namespace, String pod, String container);
 }

@@ -70,7 +70,7 @@ final class ResourceHandler {
     answer(call, 201, api.create(call.type(), call.namespace(), call.body(), call.writeOptions()));
   }
 
-  /// Patches what the target names, by the patch type that the content type states.
+  /// Patches the target. The content type selects the patch type.
   ObjectNode patch(ResourceRequest call, ObjectRef target) {
     return api.patch(target, patchOf(call), call.writeOptions());
   }

@@ -21,7 +21,7 @@ enum ResponseFormat {
 
   static final String JSON = "application/json";
 
-  /// The first form in the Accept header that this server has.
+  /// The first format in the Accept header that this server supports.
   static ResponseFormat of(HttpRequest request) {
     String accept = request.header("accept");
     if (accept.isBlank()) {
@@ -48,7 +48,7 @@ enum ResponseFormat {
         "only the following media types are accepted: application/json");
   }
 
-  /// One object in this form.
+  /// Renders one object in this format.
   ObjectNode show(ObjectNode object, ResourceType type, HttpRequest request, boolean columns) {
     return switch (this) {
       case WHOLE -> object;

@@ -20,7 +20,7 @@ public final class ServingCertificate {
 
   private static final String ALIAS = "localkube";
 
-  /// The key store's password protects nothing: the file's permissions do.
+  /// The password is not a secret. The file's permissions protect the key store.
   private static final String PASSWORD = "localkube";
 
   private static final long KEYTOOL_SECONDS = 60;
@@ -40,7 +40,7 @@ public final class ServingCertificate {
     this.keys = keys;
   }
 
-  /// Opens the certificate in this file, or makes one.
+  /// Loads the certificate from this file, creating it if necessary.
   public static ServingCertificate open(Path file) {
     try {
       if (!Files.exists(file)) {
@@ -95,7 +95,7 @@ public final class ServingCertificate {
     }
   }
 
-  /// The certificate as clients must trust it.
+  /// The certificate in PEM, for clients to trust.
   public String pem() {
     try {
       byte[] der = keys.getCertificate(ALIAS).getEncoded();

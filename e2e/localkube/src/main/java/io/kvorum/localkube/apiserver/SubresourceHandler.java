@@ -16,7 +16,7 @@ import java.time.Instant;
 /// Serves the subresources: status, scale, log, token, eviction, binding and finalize.
 final class SubresourceHandler {
 
-  /// Tokens live at least as long as Kubernetes grants, and at most a year.
+  /// A token's lifetime is at least Kubernetes' minimum, and at most a year.
   private static final long MIN_TOKEN_SECONDS = 600;
 
   private static final long MAX_TOKEN_SECONDS = 31_536_000;

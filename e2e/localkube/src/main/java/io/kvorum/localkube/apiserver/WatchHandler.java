@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
 /// times out.
 final class WatchHandler {
 
-  /// Kubernetes ends watches after half an hour to an hour, so clients know how to resume.
+  /// Kubernetes ends a watch after 30 to 60 minutes, so clients already know how to resume.
   private static final int MIN_SECONDS = 1800;
 
   private static final long BOOKMARK_MILLIS = 60_000;
 
-  /// How long an idle watch sleeps at most before it looks whether its client is still there.
+  /// How often an idle watch checks that its client is still connected.
   private static final long POLL_MILLIS = 30_000;
 
   private final ResourceRequest call;

@@ -34,7 +34,7 @@ public final class Authorizer {
 
   /// The action to authorize.
   ///
-  /// @param path the path of a request that is about no resource, or ""
+  /// @param path the path of a request for a non-resource URL, or ""
   public record Attributes(
       String verb,
       String group,
@@ -91,7 +91,7 @@ public final class Authorizer {
     return rules(user, wanted.namespace()).stream().anyMatch(rule -> grants(rule, wanted));
   }
 
-  /// All rules that hold for a user in a namespace, or ("") for the cluster.
+  /// All rules that apply to a user in a namespace, or cluster-wide for "".
   public List<JsonNode> rules(UserInfo user, String namespace) {
     var rules = new ArrayList<JsonNode>();
     if (user.groups().contains("system:authenticated")) {

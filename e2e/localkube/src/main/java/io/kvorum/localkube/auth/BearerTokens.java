@@ -30,7 +30,7 @@ public final class BearerTokens {
   private final ObjectStore store;
   private final byte[] key;
 
-  /// @param keyFile holds the secret that signs; made when it is absent
+  /// @param keyFile holds the signing key; created if it does not exist
   public BearerTokens(ObjectStore store, Path keyFile) {
     this.store = store;
     this.key = key(keyFile);
@@ -53,7 +53,7 @@ public final class BearerTokens {
     return "admin." + ENCODER.encodeToString(sign("admin"));
   }
 
-  /// A token of a service account, valid for so long.
+  /// Issues a service account token that is valid for `seconds`.
   public String serviceAccount(String namespace, String name, String uid, long seconds) {
     long now = Instant.now().getEpochSecond();
     ObjectNode claims = Json.object();

@@ -4,7 +4,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/// How field names are written in CEL: Kubernetes escapes what is no identifier, or a keyword.
+/// Escapes field names for CEL as Kubernetes does, if they are keywords or not valid identifiers.
 final class CelNames {
 
   private static final Pattern ESCAPABLE = Pattern.compile("[a-zA-Z_./-][a-zA-Z0-9_./-]*");

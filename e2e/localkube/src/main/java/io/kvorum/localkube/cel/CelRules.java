@@ -59,7 +59,7 @@ public final class CelRules {
               new KubernetesLibrary())
           .build();
 
-  /// By identity: equal schemas at two places are two schemas.
+  /// Keyed by identity, because equal schemas at different paths are distinct.
   private final IdentityHashMap<Schema, List<Compiled>> compiled = new IdentityHashMap<>();
 
   private final List<FieldError> mistakes = new ArrayList<>();
@@ -70,7 +70,7 @@ public final class CelRules {
     this.schema = schema;
   }
 
-  /// Compiles all rules of a schema; mistakes are kept and named by `mistakes`.
+  /// Compiles all rules of a schema. Compile errors are collected and returned by `mistakes`.
   public static CelRules compile(Schema schema, String path) {
     var rules = new CelRules(schema);
     rules.compileAll(schema, path, "Self", "");
@@ -92,7 +92,7 @@ public final class CelRules {
     return mistakes;
   }
 
-  /// The schema whose rules these are.
+  /// The schema that these rules were compiled from.
   public Schema schema() {
     return schema;
   }
@@ -102,7 +102,7 @@ public final class CelRules {
     return check(object, before, schema, "");
   }
 
-  /// Runs the rules of a part of the schema, as it stands in `schema()`, on a value of it.
+  /// Validates a value against `part`, which must be a sub-schema instance of `schema()`.
   public List<FieldError> check(
       JsonNode value, @Nullable JsonNode before, Schema part, String path) {
     var errors = new ArrayList<FieldError>();
@@ -110,8 +110,8 @@ public final class CelRules {
     return errors;
   }
 
-  /// @param apart the plain list above, whose elements continue no earlier ones; "" if there is
-  ///   none
+  /// @param apart the path of the enclosing unkeyed list, whose items have no `oldSelf`; "" if
+  ///   there is none
   private void compileAll(Schema schema, String path, String type, String apart) {
     if (!schema.rules().isEmpty()) {
       var list = new ArrayList<Compiled>();
@@ -206,7 +206,7 @@ public final class CelRules {
     }
   }
 
-  /// The element of the old list that an element continues; only keyed lists have one.
+  /// The matching item in the old list. Only lists with map keys have one.
   private static @Nullable JsonNode corresponding(
       JsonNode item, @Nullable JsonNode before, Schema schema) {
     if (!schema.merge().map() || before == null) {
@@ -245,7 +245,7 @@ public final class CelRules {
     }
   }
 
-  /// Kubernetes' words for what users meet most, the library's for the rest.
+  /// Uses Kubernetes' message for the most common error, and the library's message otherwise.
   private static String reason(CelEvaluationException failure) {
     String message = String.valueOf(failure.getMessage());
     Matcher missing = MISSING_KEY.matcher(message);

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// The types and values of CEL that a schema and its values stand for.
+/// Maps schemas to CEL types, and JSON values to CEL values.
 @SuppressWarnings("Immutable") // filled while it is built, not changed afterwards
 final class CelTypes implements CelTypeProvider {
 
@@ -89,7 +89,7 @@ final class CelTypes implements CelTypeProvider {
     return struct;
   }
 
-  /// Of metadata, rules see just the names.
+  /// Rules can access only `name` and `generateName` of the metadata.
   private static Schema reachable(String field, Schema type) {
     return field.equals("metadata") && type.definition().equals("meta.v1.ObjectMeta")
         ? type.only("name", "generateName")
@@ -106,7 +106,7 @@ final class CelTypes implements CelTypeProvider {
     return Optional.ofNullable(structs.get(name));
   }
 
-  /// A JSON value as CEL's own.
+  /// Converts a JSON value to a CEL value.
   static Object value(JsonNode node, Schema schema) {
     return switch (node.getNodeType()) {
       case OBJECT -> map(node, schema);

@@ -31,7 +31,8 @@ public final class FolderLock implements AutoCloseable {
     }
   }
 
-  /// Files locked by this very process: closing a second channel on one would free its lock.
+  /// The files that this process has locked. Closing a second channel on one would release its
+  /// lock.
   private static final Set<Path> HELD_HERE = ConcurrentHashMap.newKeySet();
 
   private final Path file;
@@ -63,7 +64,7 @@ public final class FolderLock implements AutoCloseable {
     }
   }
 
-  /// Who runs the folder whose lock this is; empty when nobody does.
+  /// The PID of the process that holds the lock, or empty if it is free.
   public static OptionalLong holder(Path file) {
     if (!Files.exists(file)) {
       return OptionalLong.empty();

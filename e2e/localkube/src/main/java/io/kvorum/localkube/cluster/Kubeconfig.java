@@ -20,7 +20,7 @@ public record Kubeconfig(String server, String certificate) {
 
   private static final String NAME = "kvorum";
 
-  /// Writes a kubeconfig for one user; readers never see half of it.
+  /// Atomically writes a kubeconfig for one user.
   public void write(Path file, String user, String token, String namespace) {
     ObjectNode config = Json.object();
     config.put("apiVersion", "v1").put("kind", "Config").put("current-context", NAME);

@@ -33,12 +33,12 @@ public final class LocalKube implements AutoCloseable {
   private static final String ADMIN = "kubernetes-admin";
   private static final long ACCOUNT_TOKEN_SECONDS = 31_536_000;
 
-  /// How to start.
+  /// The startup options.
   ///
-  /// @param stateFolder where everything is kept
+  /// @param stateFolder the directory for all state
   /// @param port the API's port on 127.0.0.1; 0 picks a free one
   /// @param launcher the `kvorum` script, which runs this project's own images
-  /// @param nodes how many nodes it shows
+  /// @param nodes the number of simulated nodes
   public record Options(Path stateFolder, int port, Path launcher, int nodes) {
     private static final int NODES = 5;
 
@@ -58,7 +58,7 @@ public final class LocalKube implements AutoCloseable {
   private final Kubelet kubelet;
   private final Controllers controllers;
 
-  /// Starts it; the API answers when this returns.
+  /// Starts the cluster. The API is serving when this returns.
   public LocalKube(Options options) throws IOException {
     this.folder = StateDir.open(options.stateFolder());
     this.lock = FolderLock.take(folder.pid());
@@ -91,7 +91,7 @@ public final class LocalKube implements AutoCloseable {
     this.controllers = new Controllers(api);
   }
 
-  /// What every cluster has from its first moment.
+  /// Creates the objects that every cluster starts with.
   private void furnish() {
     for (String namespace : List.of("default", "kube-system", "kube-public")) {
       createIfAbsent("namespaces", Json.object(), namespace);
@@ -111,7 +111,7 @@ public final class LocalKube implements AutoCloseable {
     createIfAbsent("clusterroles.rbac.authorization.k8s.io", all, "cluster-admin");
   }
 
-  /// Pods of an earlier start have no process yet: nobody shall take them for ready.
+  /// Marks the Pods from a previous run as unready, because they have no process yet.
   private void forgetReadiness() {
     ResourceType pods = api.type("pods");
     for (ObjectNode pod : api.all(pods, "")) {
@@ -136,7 +136,7 @@ public final class LocalKube implements AutoCloseable {
     }
   }
 
-  /// Writes the kubeconfig by which a Pod's processes act as their service account.
+  /// Writes a kubeconfig that lets a Pod's processes authenticate as their service account.
   private synchronized String credentials(String namespace, String account) {
     ObjectNode found = api.get(new ObjectRef(api.type("serviceaccounts"), namespace, account, ""));
     Path file = folder.server(namespace + "_" + account + ".kubeconfig");
@@ -181,7 +181,7 @@ public final class LocalKube implements AutoCloseable {
         WriteOptions.of(manager));
   }
 
-  /// Stops all Pods in order, then the API. The state stays.
+  /// Stops all Pods gracefully, and then the API. The state is kept.
   @Override
   public void close() {
     controllers.close();

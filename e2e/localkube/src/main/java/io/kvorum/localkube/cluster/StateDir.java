@@ -25,7 +25,7 @@ public record StateDir(Path root) {
 
   private static final String LOCAL = "local";
 
-  /// Makes the folder if needed, readable by its owner alone.
+  /// Creates the directory if needed, readable only by its owner.
   public static StateDir open(Path root) {
     var folder = new StateDir(root.toAbsolutePath().normalize());
     folder.make(folder.root);
@@ -45,14 +45,14 @@ public record StateDir(Path root) {
     }
   }
 
-  /// True when the folder was made by this program: nothing else is ever removed.
+  /// Whether this program created the directory. No other directory is ever removed.
   public boolean isOurs() {
     return Files.exists(pid()) && Files.isDirectory(root.resolve("server"));
   }
 
-  /// Removes everything that this program keeps here, and the folder unless others keep something.
+  /// Deletes this program's state, and the directory too if it is then empty.
   ///
-  /// @return whether the folder is gone
+  /// @return whether the directory was deleted
   public boolean remove() throws IOException {
     List<Path> entries;
     try (Stream<Path> listed = Files.list(root)) {

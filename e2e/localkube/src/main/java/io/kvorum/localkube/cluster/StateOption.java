@@ -24,7 +24,7 @@ public final class StateOption {
     return new StateDir(chosen.toAbsolutePath().normalize());
   }
 
-  /// The project's folder, which the launcher names.
+  /// The project's root directory, which the launcher passes in.
   public static Path root() {
     return Path.of(System.getProperty("kvorum.root", "")).toAbsolutePath().normalize();
   }

@@ -16,7 +16,7 @@ public final class ControlLoop implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ControlLoop.class);
 
-  /// Changes come in bursts; one look serves a burst.
+  /// Changes come in bursts. This delay lets one run handle a whole burst.
   private static final long GATHER_MILLIS = 5;
 
   private static final Duration AFTER_FAILURE = Duration.ofSeconds(1);
@@ -27,7 +27,7 @@ public final class ControlLoop implements AutoCloseable {
   private final Thread thread;
   private volatile boolean closed;
 
-  /// @param task returns how long it can wait for a change
+  /// @param task returns the longest time to wait for a change before it runs again
   public ControlLoop(
       String name, ResourceApi api, Predicate<ObjectKey> filter, Supplier<Duration> task) {
     this.api = api;
@@ -46,13 +46,13 @@ public final class ControlLoop implements AutoCloseable {
     }
   }
 
-  /// Returns when the watch has lost changes: a new one begins with a look at everything.
+  /// Returns if the watch overruns. The next watch starts with a full run.
   private void follow(StoreWatch watch) throws InterruptedException {
     while (!closed && !watch.overrun()) {
       Duration wait = attempt();
       if (watch.poll(wait.toMillis(), TimeUnit.MILLISECONDS) != null) {
         while (watch.poll(GATHER_MILLIS, TimeUnit.MILLISECONDS) != null && !watch.overrun()) {
-          // One look covers them all.
+          // Drain the burst. One run handles all of it.
         }
       }
     }
@@ -69,7 +69,7 @@ public final class ControlLoop implements AutoCloseable {
     }
   }
 
-  /// Stops; a task that runs is waited for.
+  /// Stops the loop and waits for a running task.
   @Override
   public void close() {
     closed = true;

@@ -5,9 +5,9 @@ import java.time.Duration;
 /// Reconciles one kind of object: reads all of them and makes the missing changes.
 interface Controller {
 
-  /// Nothing is due by time alone.
+  /// The delay to return when no timed work is pending.
   Duration NO_HURRY = Duration.ofMinutes(10);
 
-  /// One look; returns how long until the next is due without any change.
+  /// Reconciles once. Returns the delay until the next run if nothing changes.
   Duration reconcile();
 }

@@ -43,7 +43,7 @@ final class ControllerClient {
     return api.find(new ObjectRef(api.type(resource), namespace, name, ""));
   }
 
-  /// Creates the object; false when it was there already.
+  /// Creates the object. Returns false if it already exists.
   boolean create(String resource, ObjectNode object) {
     ResourceType type = api.type(resource);
     object.put("apiVersion", type.apiVersion()).put("kind", type.kind());
@@ -58,7 +58,7 @@ final class ControllerClient {
     }
   }
 
-  /// Changes the object, status included, if it is there.
+  /// Updates the object, including its status, if it still exists.
   void change(ResourceType type, ObjectNode object, UnaryOperator<ObjectNode> change) {
     String uid = Json.text(object, "metadata", "uid");
     try {
@@ -158,7 +158,7 @@ final class ControllerClient {
             each -> Json.flag(each, "controller") && Json.text(each, "uid").equals(uid(owner)));
   }
 
-  /// Sets a condition in a status; its time moves only when its value does.
+  /// Sets a condition. Its transition time changes only when its status does.
   static void condition(
       ObjectNode status, String type, boolean holds, String reason, String message) {
     String value = holds ? "True" : "False";

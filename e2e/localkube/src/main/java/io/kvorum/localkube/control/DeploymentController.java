@@ -10,8 +10,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/// Turns each Deployment into a ReplicaSet for each version of its template, and moves Pods from
-/// the old ones to the newest without falling below what must stay available.
+/// Creates a ReplicaSet for each version of a Deployment's template, and rolls Pods over to the
+/// newest one while keeping enough of them available.
 final class DeploymentController implements Controller {
 
   private static final String RESOURCE = "deployments.apps";
@@ -51,7 +51,7 @@ final class DeploymentController implements Controller {
     return text.isEmpty() ? 0 : Long.parseLong(text);
   }
 
-  /// Short and stable: the same template always has the same hash.
+  /// A short, deterministic hash of the Pod template.
   private static String hash(ObjectNode deployment) {
     var crc = new CRC32C();
     String template = deployment.path("spec").path("template").toString();
@@ -115,7 +115,7 @@ final class DeploymentController implements Controller {
     return set;
   }
 
-  /// One step from the old sets to the newest one.
+  /// Performs one rollout step from the old ReplicaSets to the newest one.
   private void balance(ObjectNode deployment, ObjectNode newest, List<ObjectNode> old) {
     long wanted = Json.number(deployment, 1, "spec", "replicas");
     long oldTotal = old.stream().mapToLong(set -> Json.number(set, 0, "spec", "replicas")).sum();
@@ -169,7 +169,7 @@ final class DeploymentController implements Controller {
     }
   }
 
-  /// Old sets without Pods beyond the history's limit go.
+  /// Deletes empty old ReplicaSets beyond `revisionHistoryLimit`.
   private void forget(ObjectNode deployment, List<ObjectNode> sets) {
     long kept = Json.number(deployment, 10, "spec", "revisionHistoryLimit");
     List<ObjectNode> empty =

@@ -27,7 +27,7 @@ public final class DirectKubeletApi implements KubeletApi {
   private final ResourceApi api;
   private final BinaryOperator<String> credentials;
 
-  /// @param credentials the kubeconfig of a service account, from namespace and name
+  /// @param credentials returns a service account's kubeconfig, given its namespace and name
   public DirectKubeletApi(ResourceApi api, BinaryOperator<String> credentials) {
     this.api = api;
     this.credentials = credentials;
@@ -95,7 +95,7 @@ public final class DirectKubeletApi implements KubeletApi {
     }
   }
 
-  /// Events of the same thing are one event with a count.
+  /// Identical events are merged into one Event with a count.
   @Override
   public void event(ObjectNode about, String type, String reason, String message) {
     String namespace =
@@ -112,7 +112,7 @@ public final class DirectKubeletApi implements KubeletApi {
         api.create(target.type(), namespace, event(about, name, type, reason, message), OPTIONS);
       }
     } catch (ApiException e) {
-      // An event is a courtesy: its namespace may be gone, or somebody recorded the same.
+      // Events are best effort. The namespace may be gone, or the Event may already exist.
     }
   }
 

@@ -120,7 +120,7 @@ final class EndpointsController implements Controller {
     return port;
   }
 
-  /// The container's port that a Service's port leads to, which may be named.
+  /// Resolves a Service port's `targetPort`, which may be a name, to a number.
   static long number(JsonNode servicePort, JsonNode pod) {
     JsonNode target = servicePort.path("targetPort");
     if (target.isNumber()) {

@@ -50,7 +50,7 @@ final class GarbageCollector implements Controller {
     return NO_HURRY;
   }
 
-  /// Every object once, under the type in whose version it is kept.
+  /// All objects, each listed once even if several types serve it.
   private List<Entry> everything() {
     var all = new ArrayList<Entry>();
     Set<String> seen = new HashSet<>();

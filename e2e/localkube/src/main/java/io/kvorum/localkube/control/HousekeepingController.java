@@ -53,7 +53,7 @@ final class HousekeepingController implements Controller {
     objects.status(BUDGETS, budget, status);
   }
 
-  /// A volume that is being deleted goes when no claim has it any more.
+  /// Lets a terminating volume be removed once no claim is bound to it.
   private void release(ObjectNode volume) {
     boolean held =
         objects

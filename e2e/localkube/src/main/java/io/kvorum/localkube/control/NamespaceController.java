@@ -42,7 +42,7 @@ final class NamespaceController implements Controller {
     return NO_HURRY;
   }
 
-  /// Deletes all that is in the namespace; true when nothing is left.
+  /// Deletes everything in the namespace. Returns true if nothing is left.
   private boolean empty(String namespace) {
     boolean empty = true;
     Set<String> seen = new HashSet<>();

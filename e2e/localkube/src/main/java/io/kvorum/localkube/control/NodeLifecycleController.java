@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// What becomes of Pods whose node does not answer, or is gone: as in Kubernetes they are evicted
-/// when their tolerations run out, stay Terminating until the node is back, and are removed some
-/// time after the node is deleted. Until then they keep their last status.
+/// Handles Pods on unreachable or deleted nodes, as Kubernetes does. They are evicted when their
+/// tolerations expire, and stay Terminating until the node returns. They are removed some time
+/// after the node is deleted. Until then they keep their last status.
 final class NodeLifecycleController implements Controller {
 
   private static final String UNREACHABLE = "node.kubernetes.io/unreachable";
@@ -56,7 +56,7 @@ final class NodeLifecycleController implements Controller {
     return next;
   }
 
-  /// Removes the Pod of a deleted node when the quarantine is over; returns how long that takes.
+  /// Removes a Pod of a deleted node after the quarantine. Returns the time left.
   private Duration collect(ObjectNode pod, Instant since) {
     Duration left = Duration.between(Instant.now(), since.plus(QUARANTINE));
     if (left.isPositive()) {
@@ -107,7 +107,7 @@ final class NodeLifecycleController implements Controller {
         });
   }
 
-  /// Deletes the Pod when its toleration is over; returns how long that takes.
+  /// Deletes the Pod when its toleration expires. Returns the time left.
   private Duration evict(ObjectNode pod, ObjectNode node) {
     if (ControllerClient.ending(pod)) {
       return NO_HURRY;
@@ -132,7 +132,7 @@ final class NodeLifecycleController implements Controller {
     return left.plusMillis(10);
   }
 
-  /// Seconds that the Pod tolerates a lost node; negative means for ever.
+  /// Seconds that the Pod tolerates a lost node; negative means forever.
   private static long tolerated(ObjectNode pod) {
     for (JsonNode each : Json.items(pod, "spec", "tolerations")) {
       String key = Json.text(each, "key");

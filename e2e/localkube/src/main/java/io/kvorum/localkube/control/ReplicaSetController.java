@@ -33,7 +33,7 @@ final class ReplicaSetController implements Controller {
     return NO_HURRY;
   }
 
-  /// The Pods that belong to the set and may still run; stray ones that it selects become its own.
+  /// The ReplicaSet's active Pods. Adopts orphaned Pods that match its selector.
   private List<ObjectNode> adopt(ObjectNode set) {
     Selector selector = Selector.ofObject(set.path("spec").path("selector"));
     var pods = new ArrayList<ObjectNode>();
@@ -74,7 +74,7 @@ final class ReplicaSetController implements Controller {
         .forEach(pod -> objects.delete(objects.api().type("pods"), pod, Propagation.BACKGROUND));
   }
 
-  /// Pods without a node go first, then those that are not ready, then the youngest.
+  /// The sort key for scaling down: unscheduled Pods first, then unready ones, then the youngest.
   private static String worth(ObjectNode pod) {
     String placed = Json.text(pod, "spec", "nodeName").isEmpty() ? "0" : "1";
     String ready = Json.condition(pod, "Ready") ? "1" : "0";

@@ -20,7 +20,7 @@ final class DemoClient implements AutoCloseable {
 
   private static final long CALL_SECONDS = 5;
 
-  /// A member that elects a leader answers again within a few of these.
+  /// Enough attempts to outlast a leader election.
   private static final int MAX_ATTEMPTS = 10;
 
   private static final int MAX_ANSWER_BYTES = 64 << 20;
@@ -55,13 +55,13 @@ final class DemoClient implements AutoCloseable {
     }
   }
 
-  /// Writes a key; done when this returns. Writing it twice does no harm here.
+  /// Writes a key synchronously. Retries are safe, because a duplicate put does no harm here.
   void put(String key, String value) {
     var request = PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value)).build();
     retrying(stub -> stub.put(request));
   }
 
-  /// All keys with a prefix, as of a moment within this call.
+  /// Reads all keys with a prefix, with a linearizable read.
   Map<String, String> all(String prefix) {
     ByteString from = bytes(prefix);
     byte[] end = from.toByteArray();

@@ -211,7 +211,7 @@ final class Tour {
     return clients;
   }
 
-  /// What took how long.
+  /// Prints the duration of each step.
   void printTimeline() {
     out.println("\nTimeline");
     Duration total = Duration.ZERO;

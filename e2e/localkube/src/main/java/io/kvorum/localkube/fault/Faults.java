@@ -26,12 +26,12 @@ public final class Faults implements AutoCloseable {
     this.client = new KubeClient(kubeconfig);
   }
 
-  /// Ends the processes of a Pod as `kill -9` does; returns their numbers.
+  /// Sends SIGKILL to a Pod's processes and returns their PIDs.
   public List<Long> kill(String namespace, String pod) throws IOException, InterruptedException {
     return signal("KILL", processes(namespace, pod));
   }
 
-  /// Stops the processes of a Pod in mid-air: they keep their sockets, and answer nothing.
+  /// Sends SIGSTOP to a Pod's processes. They keep their sockets open but do not respond.
   public List<Long> pause(String namespace, String pod) throws IOException, InterruptedException {
     return signal("STOP", processes(namespace, pod));
   }
@@ -40,7 +40,8 @@ public final class Faults implements AutoCloseable {
     return signal("CONT", processes(namespace, pod));
   }
 
-  /// A node stops answering: its processes die, its Pods are not ready, nothing new starts there.
+  /// Makes a node unreachable: its processes die, its Pods become unready, and no new Pod starts on
+  /// it.
   public void loseNode(String node) throws IOException, InterruptedException {
     mark(node, "true");
   }
@@ -118,7 +119,7 @@ public final class Faults implements AutoCloseable {
     return pids;
   }
 
-  /// Sends a signal to processes and all that they started: each is the leader of its own group.
+  /// Signals the processes and their descendants. Each process leads its own process group.
   private static List<Long> signal(String name, List<Long> pids)
       throws IOException, InterruptedException {
     for (long pid : pids) {
@@ -134,7 +135,7 @@ public final class Faults implements AutoCloseable {
     return pids;
   }
 
-  /// Removes a folder although a dying process may still write into it.
+  /// Deletes a directory, retrying because a dying process may still be writing to it.
   private static void remove(Path folder) throws IOException {
     for (int attempt = 0; Files.exists(folder); attempt++) {
       try (Stream<Path> files = Files.walk(folder)) {

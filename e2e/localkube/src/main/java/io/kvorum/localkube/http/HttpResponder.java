@@ -17,7 +17,7 @@ public final class HttpResponder {
     this.connection = connection;
   }
 
-  /// Adds a header to the answer that is still to come.
+  /// Adds a header to the response. Call it before the response is sent.
   public void header(String name, String value) {
     headers.put(name, value);
   }
@@ -40,8 +40,8 @@ public final class HttpResponder {
     connection.out().flush();
   }
 
-  /// A stream of unknown length; each flush reaches the client. When the client hangs up,
-  /// `onHangup` runs.
+  /// Starts a chunked response. Each flush is sent to the client. `onHangup` runs when the client
+  /// disconnects.
   public OutputStream stream(int code, String contentType, Runnable onHangup) throws IOException {
     head(code, contentType, "Transfer-Encoding: chunked\r\n");
     connection.out().flush();

@@ -28,7 +28,7 @@ final class HttpsConnection implements Runnable {
   /// Kubernetes' own limit of a request body is 3 MiB.
   private static final int MAX_BODY_BYTES = 4 << 20;
 
-  /// A connection without a request for so long is closed; clients open another.
+  /// The idle timeout of a connection. Clients reconnect when they need to.
   private static final int IDLE_MILLIS = 600_000;
 
   private final Socket socket;
@@ -36,7 +36,7 @@ final class HttpsConnection implements Runnable {
   private final InputStream in;
   private final OutputStream out;
 
-  /// True once a thread waits for the client to hang up: no further request can be read.
+  /// True once a thread is waiting for the client to disconnect. No more requests can be read then.
   private boolean watched;
 
   HttpsConnection(Socket socket, HttpServer.Handler handler) throws IOException {
@@ -97,10 +97,10 @@ final class HttpsConnection implements Runnable {
         .start(() -> {
           try {
             while (webSocket ? frame() : in.read() >= 0) {
-              // Only the end matters.
+              // Discard the input and wait for the end of the stream.
             }
           } catch (IOException e) {
-            // A reset is a hangup, too.
+            // A connection reset also counts as a disconnect.
           }
           onHangup.run();
         });
@@ -205,7 +205,7 @@ final class HttpsConnection implements Runnable {
     return bytes;
   }
 
-  /// One line without its end; null at the end of the stream.
+  /// Reads one line without its terminator. Returns null at the end of the stream.
   private @Nullable String line() throws IOException, HttpException {
     var line = new ByteArrayOutputStream();
     for (int b = in.read(); b != '\n'; b = in.read()) {

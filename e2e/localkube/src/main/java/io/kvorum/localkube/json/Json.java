@@ -17,12 +17,12 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Short names for what is done with JSON trees all over this module.
+/// Shorthand methods for reading and building JSON trees.
 ///
 /// An absent field and JSON null both read as absent.
 public final class Json {
 
-  /// Tells numbers apart by value: `1` read from text equals `1L` put by code.
+  /// Compares numbers by value, so that a parsed `1` equals `1L`.
   private static final Comparator<JsonNode> BY_VALUE =
       (a, b) -> {
         if (a.isNumber() && b.isNumber()) {
@@ -132,7 +132,7 @@ public final class Json {
     return List.copyOf(found.properties());
   }
 
-  /// The object at a path, made on the way where it is absent.
+  /// The object at a path. Creates any missing objects along the path.
   public static ObjectNode with(ObjectNode node, String... path) {
     ObjectNode here = node;
     for (String name : path) {
@@ -141,7 +141,7 @@ public final class Json {
     return here;
   }
 
-  /// The array at a field, made where it is absent.
+  /// The array at a field, created if it is absent.
   public static ArrayNode withArray(ObjectNode node, String name) {
     return node.get(name) instanceof ArrayNode array ? array : node.putArray(name);
   }

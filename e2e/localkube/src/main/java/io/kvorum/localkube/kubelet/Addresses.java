@@ -15,12 +15,12 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// A loopback address for each Pod and each Service, kept in a file. A Pod that is made anew under
-/// its old name has another one, as elsewhere.
+/// Assigns a loopback address to each Pod and Service, and stores them in a file. A recreated Pod
+/// gets a new address, as in Kubernetes.
 ///
-/// All addresses of one state folder begin with the same two bytes. A socket that stays bound on
-/// one of them claims these two bytes among the embedded clusters that run on this machine. What
-/// lies between 127.64 and 127.191 is never taken: this project's tests give it to their programs.
+/// All addresses of one state directory are in the same /16 subnet. A socket that stays bound in
+/// that subnet reserves it against other embedded clusters on the same machine. 127.64 to 127.191
+/// is never used, because this project's tests use that range.
 public final class Addresses implements AutoCloseable {
 
   private static final List<Integer> SUBNETS =
@@ -29,7 +29,7 @@ public final class Addresses implements AutoCloseable {
   private static final int HOSTS_PER_SUBNET = 250;
   private static final int MAX_PROBED = 1_000;
 
-  /// A port to try an address with: etcd's client port.
+  /// The port for checking that an address is free: etcd's client port.
   private static final int PROBE_PORT = 2379;
 
   private static final int GUARD_PORT = 61_254;
@@ -40,8 +40,8 @@ public final class Addresses implements AutoCloseable {
   private final int subnet;
   private int next;
 
-  /// Reads the file if it is there. When its subnet is taken by another cluster meanwhile, all
-  /// names get new addresses.
+  /// Loads the file if it exists. If another cluster has taken its subnet, all names get new
+  /// addresses.
   public Addresses(Path file, RandomGenerator random) {
     this.file = file;
     read();
@@ -115,11 +115,11 @@ public final class Addresses implements AutoCloseable {
         socket.close();
       }
     } catch (IOException e) {
-      // It was not bound: nothing is lost.
+      // The socket was not bound, so there is nothing to release.
     }
   }
 
-  /// The address of a Pod; that of a Service has no UID.
+  /// The address of a Pod or Service. `uid` is empty for a Service.
   public synchronized String of(String namespace, String pod, String uid) {
     String name = namespace + "/" + pod + "/" + uid;
     String known = byName.get(name);

@@ -14,7 +14,7 @@ final class ConfigEntries {
 
   private ConfigEntries() {}
 
-  /// Key to bytes of the object in the Pod's namespace.
+  /// The entries of a ConfigMap or Secret in the Pod's namespace.
   ///
   /// @param resource `configMaps` or `secrets`, in any case
   static Map<String, byte[]> all(

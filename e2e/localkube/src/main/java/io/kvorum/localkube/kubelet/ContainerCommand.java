@@ -14,15 +14,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// What a container's process is started with, from the Pod's spec: arguments and environment with
-/// variables expanded, and with what exists only inside a container replaced by what stands for it
-/// on this machine. A mount path becomes its folder, `0.0.0.0` the Pod's own address.
+/// The arguments and environment of a container's process, derived from the Pod's spec. Variables
+/// are expanded, mount paths are replaced by local directories, and `0.0.0.0` is replaced by the
+/// Pod's address.
 record ContainerCommand(List<String> arguments, Map<String, String> environment) {
 
   private static final Pattern VARIABLE = Pattern.compile("\\$(\\$?)\\(([A-Za-z_][\\w.-]*)\\)");
   private static final Pattern ANY_ADDRESS = Pattern.compile("(?<![\\w.])0\\.0\\.0\\.0(?![\\w.])");
 
-  /// A value that is needed and missing, in the words of a container's waiting state.
+  /// A required value is missing. The message goes into the container's waiting state.
   static final class Missing extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -33,7 +33,7 @@ record ContainerCommand(List<String> arguments, Map<String, String> environment)
 
   /// What is known about a Pod when its containers start.
   ///
-  /// @param mounts mount path to folder, of the container
+  /// @param mounts the container's mount paths and their local directories
   record Place(ObjectNode pod, String address, Map<String, Path> mounts, KubeletApi cluster) {}
 
   static ContainerCommand of(JsonNode container, ImageCatalogue.Image image, Place place) {
@@ -121,7 +121,7 @@ record ContainerCommand(List<String> arguments, Map<String, String> environment)
     };
   }
 
-  /// Kubernetes' `$(NAME)`: replaced when the variable is known, `$$(NAME)` is the text itself.
+  /// Expands `$(NAME)` if the variable is defined, as Kubernetes does. `$$(NAME)` escapes it.
   static String expand(String text, Map<String, String> environment) {
     return VARIABLE
         .matcher(text)
@@ -140,8 +140,8 @@ record ContainerCommand(List<String> arguments, Map<String, String> environment)
     return place.mounts().isEmpty() ? result : mounted(result, place.mounts());
   }
 
-  /// All mounts in one pass, the longest path first: the folder a mount stands for may itself begin
-  /// with the path of another, as one below `/tmp` does.
+  /// Replaces all mount paths in one pass, longest first. A second pass could match inside a
+  /// replacement, for example if `/tmp` is a mount path.
   private static String mounted(String text, Map<String, Path> mounts) {
     String anyMount =
         mounts.keySet().stream()

@@ -13,21 +13,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// One container of a Pod through all its processes. The Pod's worker alone calls it; probes and
-/// the process's end report through volatile fields and wake the worker.
+/// One container of a Pod, across restarts. Only the Pod's worker calls it. Probes and process
+/// exits are reported through volatile fields, and wake the worker.
 final class ContainerRun {
 
-  /// The first restart is immediate, then the pause doubles; shorter than Kubernetes' five minutes,
-  /// because who tries something out waits for it.
+  /// The first restart is immediate, and then the backoff doubles. The maximum is below Kubernetes'
+  /// five minutes, because a user is waiting.
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
 
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(20);
 
-  /// A process that lived this long starts anew without a pause.
+  /// A process that ran this long is restarted without a backoff.
   private static final Duration STEADY = Duration.ofSeconds(60);
 
-  /// Looks in a probe's period while its container is awaited: Kubernetes looks once, and who tries
-  /// something out waits for it.
+  /// Probes per period while a container is starting. Kubernetes probes once per period, which is
+  /// slow when a user is waiting.
   private static final int HASTE = 10;
 
   private static final int SIGKILL_EXIT = 137;
@@ -40,10 +40,10 @@ final class ContainerRun {
 
   record Ended(int exitCode, String reason, Instant since, Instant until) implements State {}
 
-  /// What a run needs from outside.
+  /// The dependencies of a run.
   ///
-  /// @param wake makes the Pod's worker look again
-  /// @param warn records a warning event: reason, message
+  /// @param wake wakes the Pod's worker
+  /// @param warn records a Warning event, given its reason and message
   record Surroundings(
       String processName, Processes processes, Runnable wake, BiConsumer<String, String> warn) {}
 
@@ -58,7 +58,7 @@ final class ContainerRun {
   private volatile boolean started;
   private volatile boolean ready;
 
-  /// `before` is the container's status from an earlier life of the kubelet, if any.
+  /// `before` is the container's status from a previous run of the kubelet, if any.
   ContainerRun(JsonNode container, @Nullable JsonNode before, Surroundings around) {
     this.container = container;
     this.around = around;
@@ -104,12 +104,12 @@ final class ContainerRun {
     return restarts;
   }
 
-  /// The number of restarts that the next process will have behind it.
+  /// The restart count of the next process.
   int nextLife() {
     return last != null || state instanceof Ended ? restarts + 1 : restarts;
   }
 
-  /// Notes that the process has ended, if it has.
+  /// Updates the state if the process has exited.
   void look() {
     if (state instanceof Running(Process process, Instant since) && !process.isAlive()) {
       ended(process, since);
@@ -137,13 +137,13 @@ final class ContainerRun {
     return doubled.compareTo(LONGEST_PAUSE) > 0 ? LONGEST_PAUSE : doubled;
   }
 
-  /// How long until it may be started, zero when now.
+  /// The remaining backoff, or zero if the container may start now.
   Duration untilStart() {
     Duration left = Duration.between(Instant.now(), notBefore);
     return left.isNegative() ? Duration.ZERO : left;
   }
 
-  /// Keeps it from starting, for a reason that a person can read.
+  /// Puts the container into the waiting state, with a reason and a message.
   void waitFor(String reason, String message) {
     if (state instanceof Ended ended) {
       last = ended;
@@ -189,7 +189,7 @@ final class ContainerRun {
         });
   }
 
-  /// Asks one probe again and again until the process ends.
+  /// Runs one probe repeatedly until the process exits.
   private final class Watch {
     private final CountDownLatch stop;
     private final Probe probe;
@@ -213,7 +213,7 @@ final class ContainerRun {
       return awaitTurn(probe.periodSeconds() * 1_000L / looksPerPeriod);
     }
 
-    /// Waits for the next turn; false when the process has ended.
+    /// Waits until the next probe is due. Returns false if the process has exited.
     private boolean awaitTurn(long millis) {
       try {
         return !stop.await(millis, TimeUnit.MILLISECONDS);

@@ -14,12 +14,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// The cluster's names in the format of `/etc/hosts`: Pods with a hostname and a subdomain, and
-/// Services as the Pods behind them.
+/// A hosts file for the cluster. It lists the Pods that have a hostname and a subdomain, and
+/// resolves Services to their Pods.
 ///
-/// Written in place and never shorter than what stands in it while it is written: foreign programs
-/// have it bind-mounted over `/etc/hosts`, so a renamed file would not reach them, and a reader
-/// must not find it empty.
+/// The file is overwritten in place, without truncating it first. Other programs have it
+/// bind-mounted over `/etc/hosts`, so they would not see a renamed file, and they must never read
+/// an empty one.
 final class HostsFile {
 
   private final Path file;

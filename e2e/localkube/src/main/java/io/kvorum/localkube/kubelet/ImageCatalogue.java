@@ -7,17 +7,17 @@ import java.util.Optional;
 /// Maps image names to local programs.
 public final class ImageCatalogue {
 
-  /// A program in place of an image.
+  /// A local program that replaces an image.
   ///
-  /// @param entrypoint what runs unless the container names a command
-  /// @param namedHosts how it finds the cluster's names
+  /// @param entrypoint what runs unless the container sets a command
+  /// @param namedHosts how it resolves the cluster's names
   public record Image(List<String> entrypoint, NamedHosts namedHosts) {}
 
-  /// How a program finds the names of Pods and Services.
+  /// How a program resolves the names of Pods and Services.
   public enum NamedHosts {
-    /// A JVM of ours: a flag names the hosts file.
+    /// Kvorum's programs: a JVM flag names the hosts file.
     JVM_FLAG,
-    /// Any other program: the hosts file is mounted over `/etc/hosts` for it alone.
+    /// Other programs: the hosts file is mounted over `/etc/hosts` in a private mount namespace.
     MOUNT
   }
 
@@ -28,7 +28,7 @@ public final class ImageCatalogue {
     this.launcher = launcher;
   }
 
-  /// The program for an image, or nothing when this machine has none.
+  /// The program for an image, or empty if the image is not supported.
   public Optional<Image> find(String image) {
     String name = image.replaceFirst("@.*$", "").replaceFirst(":[^/:]*$", "");
     String last = name.substring(name.lastIndexOf('/') + 1);
@@ -45,7 +45,7 @@ public final class ImageCatalogue {
     return Optional.of(new Image(List.of(launcher.toString(), program), NamedHosts.JVM_FLAG));
   }
 
-  /// What can be run, for a person who named something else.
+  /// The supported images, for error messages.
   public String known() {
     return "*/store (a Kvorum member), */operator, */etcd (this machine's etcd), busybox (sh)";
   }

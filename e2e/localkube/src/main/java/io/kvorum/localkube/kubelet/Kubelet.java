@@ -27,7 +27,7 @@ public final class Kubelet implements AutoCloseable {
   private final AutoCloseable watch;
   private boolean closed;
 
-  /// Starts it; `nodes` are made if they are not there.
+  /// Starts the kubelet, and creates the `nodes` that do not exist.
   public Kubelet(
       KubeletApi cluster,
       ImageCatalogue images,
@@ -53,13 +53,13 @@ public final class Kubelet implements AutoCloseable {
     look();
   }
 
-  /// Where the output of a container's process stands, below the state folder.
+  /// The log file of one run of a container, relative to the state directory.
   public static Path logFile(
       String namespace, String pod, String uid, String container, int restart) {
     return PodWorker.logFile(namespace, pod, uid, container, restart);
   }
 
-  /// Where the output of all processes of a container stands, below the state folder.
+  /// The directory of a container's log files, relative to the state directory.
   public static Path logFolder(String namespace, String pod, String uid, String container) {
     return PodWorker.logFolder(namespace, pod, uid, container);
   }
@@ -163,7 +163,7 @@ public final class Kubelet implements AutoCloseable {
       }
       present.add(uid);
       PodWorker worker = workers.computeIfAbsent(uid, _ -> PodWorker.start(site, pod));
-      // The processes of a deleted node end, too, but nobody says so in its Pods' status.
+      // A deleted node's processes are killed too, but its Pods' status is not updated.
       worker.setLost(lost.getOrDefault(node, true));
       if (lost.getOrDefault(node, false)) {
         reportLost(pod);
@@ -178,7 +178,7 @@ public final class Kubelet implements AutoCloseable {
     workers.values().removeIf(PodWorker::isDone);
   }
 
-  /// What a real cluster's node controller says of the Pods of a node that does not answer.
+  /// Marks a Pod on an unreachable node as unready, as Kubernetes' node controller does.
   private void reportLost(ObjectNode pod) {
     cluster.update(
         "pods",
@@ -190,7 +190,7 @@ public final class Kubelet implements AutoCloseable {
         });
   }
 
-  /// Stops all Pods' processes, in order and all at once; the Pods themselves stay.
+  /// Stops the processes of all Pods gracefully and in parallel. The Pod objects are kept.
   @Override
   public void close() {
     try {

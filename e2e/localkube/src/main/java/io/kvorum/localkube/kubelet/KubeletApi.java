@@ -13,14 +13,14 @@ public interface KubeletApi {
   /// All objects of a resource (`pods`, `nodes`, ...), in all namespaces.
   List<ObjectNode> list(String resource);
 
-  /// One object; the namespace is "" for a cluster's own objects.
+  /// One object; the namespace is "" for cluster-scoped objects.
   Optional<ObjectNode> get(String resource, String namespace, String name);
 
-  /// Adds an object; does nothing when it is there.
+  /// Creates an object unless it exists.
   void create(String resource, ObjectNode object);
 
-  /// Replaces an object by what `change` makes of a copy of its present state, atomically; nothing
-  /// is written when that is equal. Empty when the object is gone. Status and metadata included.
+  /// Atomically applies `change` to a copy of the object, including its status and metadata. Writes
+  /// nothing if the result is equal. Returns empty if the object is gone.
   Optional<ObjectNode> update(
       String resource, String namespace, String name, UnaryOperator<ObjectNode> change);
 
@@ -32,9 +32,9 @@ public interface KubeletApi {
   /// @param type `Normal` or `Warning`
   void event(ObjectNode about, String type, String reason, String message);
 
-  /// A kubeconfig by which processes act as this service account.
+  /// A kubeconfig that authenticates as this service account.
   Path credentials(String namespace, String serviceAccount);
 
-  /// Calls `changed` after each change of one of these resources, soon and never concurrently.
+  /// Calls `changed` soon after each change to one of these resources, never concurrently.
   AutoCloseable watch(List<String> resources, Runnable changed);
 }

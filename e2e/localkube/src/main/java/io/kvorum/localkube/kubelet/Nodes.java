@@ -3,12 +3,12 @@ package io.kvorum.localkube.kubelet;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 
-/// The nodes of the embedded cluster: names under which Pods run on this one machine, so that
-/// spreading and the loss of a node can be tried.
+/// The simulated nodes. All Pods run on one machine, but node names let users try out spreading and
+/// node failures.
 public final class Nodes {
 
-  /// A node that carries this annotation with the value `true` is lost: its processes die, its Pods
-  /// are not reported on any more, and it is not ready.
+  /// Setting this annotation to `true` makes a node unreachable: its processes die, the status of
+  /// its Pods is no longer updated, and it becomes NotReady.
   public static final String LOST = "localkube.kvorum.io/lost";
 
   private Nodes() {}
@@ -33,7 +33,7 @@ public final class Nodes {
     return PodStatus.isReady(node);
   }
 
-  /// A copy with the status that fits its annotation.
+  /// A copy of the node with a status that matches its annotation.
   static ObjectNode withStatus(ObjectNode node) {
     ObjectNode next = node.deepCopy();
     ObjectNode status = Json.with(next, "status");

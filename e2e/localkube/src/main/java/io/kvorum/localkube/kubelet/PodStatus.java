@@ -25,7 +25,7 @@ final class PodStatus {
     return phase.equals("Succeeded") || phase.equals("Failed");
   }
 
-  /// What a Pod runs.
+  /// The containers of a Pod.
   ///
   /// @param initDone whether all init containers have succeeded
   record Runs(List<ContainerRun> init, List<ContainerRun> main, boolean initDone) {}

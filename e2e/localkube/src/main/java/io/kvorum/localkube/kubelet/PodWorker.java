@@ -22,7 +22,8 @@ final class PodWorker {
 
   private static final Logger LOG = LoggerFactory.getLogger(PodWorker.class);
 
-  /// A look without being woken, for what nobody announces (a claim that gets bound late).
+  /// The resync interval, for changes that do not wake the worker, such as a claim that is bound
+  /// late.
   private static final Duration IDLE_LOOK = Duration.ofSeconds(10);
 
   private static final Duration SYNC = Duration.ofMinutes(1);
@@ -101,7 +102,7 @@ final class PodWorker {
     wakeUps.release();
   }
 
-  /// Its node is gone or back. On a lost node processes die and nobody writes a status.
+  /// Marks the node as lost or recovered. On a lost node, processes die and no status is written.
   void setLost(boolean nodeLost) {
     if (lost != nodeLost) {
       lost = nodeLost;
@@ -109,7 +110,7 @@ final class PodWorker {
     }
   }
 
-  /// Ends its processes in order, and writes nothing any more; `awaitEnd` waits for it.
+  /// Starts a graceful stop, without further status writes. `awaitEnd` waits for it to finish.
   void close() {
     closing = true;
     wake();
@@ -131,14 +132,14 @@ final class PodWorker {
       try {
         more = turn();
       } catch (RuntimeException e) {
-        // The API may be in the middle of a change that the next turn sees complete.
+        // The failure may come from a change in progress, so retry.
         LOG.warn("cannot sync Pod {}/{}, will retry", namespace, name, e);
         await(RETRY);
       }
     }
   }
 
-  /// One turn; false when the Pod has come to its end here.
+  /// Syncs the Pod once. Returns false when the worker is finished.
   private boolean turn() {
     Optional<ObjectNode> pod =
         site.cluster()
@@ -202,7 +203,7 @@ final class PodWorker {
     }
   }
 
-  /// Does what is due; how long to wait for the next look.
+  /// Starts the containers that are due. Returns the delay until the next sync.
   private Duration step(ObjectNode pod) {
     init.forEach(ContainerRun::look);
     main.forEach(ContainerRun::look);
@@ -233,7 +234,7 @@ final class PodWorker {
     try {
       site.volumes().refresh(new ContainerCommand.Place(pod, address, Map.of(), site.cluster()));
     } catch (ContainerCommand.Missing _) {
-      // The files of an object that is gone stay.
+      // Keep the files of a deleted Secret or ConfigMap.
     }
   }
 
@@ -349,7 +350,7 @@ final class PodWorker {
         log(namespace, name, uid, run.name(), run.nextLife()));
   }
 
-  /// Where the output of a container's process stands, below the state folder.
+  /// The log file of one run of a container, relative to the state directory.
   static Path logFile(String namespace, String pod, String uid, String container, int restart) {
     return logFolder(namespace, pod, uid, container).resolve(restart + ".log");
   }

@@ -20,7 +20,7 @@ import javax.net.ssl.X509TrustManager;
 
 /// One of a container's probes with Kubernetes' defaults.
 ///
-/// @param check what is asked
+/// @param check the probe's action
 record Probe(
     Check check,
     int initialDelaySeconds,
@@ -29,7 +29,7 @@ record Probe(
     int successThreshold,
     int failureThreshold) {
 
-  /// What a probe asks.
+  /// The action of a probe.
   sealed interface Check {}
 
   record HttpGet(URI uri) implements Check {}
@@ -38,7 +38,7 @@ record Probe(
 
   record Exec(ContainerCommand line) implements Check {}
 
-  /// The container's probe of this kind (`startupProbe`, ...), or nothing.
+  /// The container's probe of this kind, such as `startupProbe`, if it has one.
   static Optional<Probe> of(JsonNode container, String kind, ContainerCommand.Place place) {
     JsonNode probe = Json.at(container, kind);
     return probe == null
@@ -88,7 +88,7 @@ record Probe(
     return Integer.parseInt(port);
   }
 
-  /// Asks once: nothing when the answer is good, else what was wrong.
+  /// Runs the probe once. Returns the failure, or empty on success.
   Optional<String> failure() {
     try {
       return switch (check) {

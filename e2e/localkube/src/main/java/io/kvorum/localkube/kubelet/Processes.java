@@ -17,13 +17,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Starts processes that end with this one.
+/// Starts child processes that die with this process.
 ///
-/// The kernel kills a child when the thread that started it ends (`setpriv --pdeathsig`), so all
-/// are started by one thread that lives as long as this process. Where that is lost, the files in
-/// `pids/` let the next start find what a killed predecessor left. Each process has a session of
-/// its own: Ctrl-C at the terminal reaches this process alone, which then stops the others in
-/// order.
+/// The kernel kills a child when the thread that started it exits (`setpriv --pdeathsig`), so one
+/// long-lived thread starts all of them. If a child survives anyway, the next start finds it
+/// through `pids/`. Each child has its own session, so Ctrl-C reaches only this process, which then
+/// stops the children gracefully.
 public final class Processes implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Processes.class);
@@ -33,7 +32,7 @@ public final class Processes implements AutoCloseable {
   private final Path pids;
   private final Path work;
 
-  /// The flags of `unshare` for mounts of one's own.
+  /// The `unshare` flags for a private mount namespace.
   private final String unsharing = "root".equals(System.getProperty("user.name")) ? "-m" : "-rm";
 
   private @Nullable Boolean mayMount;
@@ -42,7 +41,7 @@ public final class Processes implements AutoCloseable {
       Executors.newSingleThreadExecutor(
           task -> Thread.ofPlatform().daemon().name("process-starter").unstarted(task));
 
-  /// @param stateFolder where `pids/` stands
+  /// @param stateFolder the parent directory of `pids/`
   public Processes(Path stateFolder) {
     this.pids = stateFolder.resolve("pids");
     this.work = stateFolder;
@@ -53,10 +52,10 @@ public final class Processes implements AutoCloseable {
     }
   }
 
-  /// What to start.
+  /// A process to start.
   ///
-  /// @param name for its file in `pids/`
-  /// @param hosts a file to see as `/etc/hosts`, or null
+  /// @param name the name of its file in `pids/`
+  /// @param hosts a file to mount over `/etc/hosts`, or null
   record Start(String name, ContainerCommand line, @Nullable Path hosts, Path folder, Path log) {}
 
   /// Starts it; standard output and error are appended to the log.
@@ -102,8 +101,8 @@ public final class Processes implements AutoCloseable {
     return command;
   }
 
-  /// Whether a process can have mounts of its own. Containers forbid it, and so do roots that are
-  /// no mounts themselves. Asked once, by the thread that starts processes.
+  /// Whether mount namespaces are available. They are not in containers, or if the root directory
+  /// is not a mount point. Checked once, by the thread that starts processes.
   private boolean mayMount() throws IOException {
     if (mayMount == null) {
       Process trial = new ProcessBuilder("unshare", unsharing, "true").start();
@@ -117,7 +116,7 @@ public final class Processes implements AutoCloseable {
     return mayMount;
   }
 
-  /// Forgets a process that has ended.
+  /// Deletes the PID file of a process that has exited.
   void ended(String name) {
     try {
       Files.deleteIfExists(pids.resolve(name));
@@ -126,7 +125,7 @@ public final class Processes implements AutoCloseable {
     }
   }
 
-  /// Kills what an earlier life of this folder left running; returns how many there were.
+  /// Kills the processes that a previous run left behind, and returns how many there were.
   public int killOrphans() {
     int killed = 0;
     try (Stream<Path> files = Files.list(pids)) {
@@ -160,7 +159,7 @@ public final class Processes implements AutoCloseable {
         .orElse(false);
   }
 
-  /// When the kernel says a process began, which tells it from a later one with its number.
+  /// The start time of a process, which distinguishes it from a later process with the same PID.
   static String startTime(long pid) {
     try {
       String stat = Files.readString(Path.of("/proc/" + pid + "/stat"));
@@ -170,7 +169,7 @@ public final class Processes implements AutoCloseable {
     }
   }
 
-  /// Where processes without a folder of their own stand.
+  /// The default working directory of processes.
   Path workFolder() {
     return work;
   }

@@ -6,12 +6,11 @@ import io.kvorum.localkube.json.Json;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/// Turns claims into volumes that are folders, and takes them back.
+/// Provisions and reclaims volumes, which are local directories.
 ///
-/// A volume is made when the first Pod that uses the claim has a node, and belongs to that node, as
-/// disks of a real node do. In a class with `volumeBindingMode: Immediate` it is made at once and
-/// follows its Pod to any node, as a disk on the network does. A claim in use is protected from
-/// deletion until no Pod needs it.
+/// A volume is created when the first Pod that uses the claim is scheduled, and is tied to that
+/// node like a local disk. With `volumeBindingMode: Immediate`, it is created immediately and works
+/// on any node, like a network disk. A claim is protected from deletion while a Pod uses it.
 final class Provisioner {
 
   private static final String PROTECTION = "kubernetes.io/pvc-protection";
@@ -36,7 +35,7 @@ final class Provisioner {
     return "";
   }
 
-  /// Looks at all claims and volumes once.
+  /// Reconciles all claims and volumes once.
   void reconcile(List<ObjectNode> claims, List<ObjectNode> volumeObjects, List<ObjectNode> pods) {
     for (ObjectNode claim : claims) {
       if (Json.has(claim, "metadata", "deletionTimestamp")) {
@@ -104,7 +103,7 @@ final class Provisioner {
         claim, "Normal", "ProvisioningSucceeded", "Successfully provisioned volume " + name);
   }
 
-  /// A folder has no size of its own: what a claim asks for, it gets.
+  /// A directory has no size limit, so a claim always gets the size that it requests.
   private void maybeGrow(ObjectNode claim, List<ObjectNode> volumeObjects) {
     JsonNode wanted = Json.at(claim, "spec", "resources", "requests", "storage");
     if (wanted == null || Json.same(wanted, Json.at(claim, "status", "capacity", "storage"))) {
@@ -171,7 +170,7 @@ final class Provisioner {
     }
   }
 
-  /// Pods that wait for a node don't hold a claim that is being deleted.
+  /// Unscheduled Pods do not block the deletion of a claim.
   private void maybeRelease(ObjectNode claim, List<ObjectNode> pods) {
     boolean used =
         pods.stream()

@@ -9,9 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Gives Pods a node: one that is ready, fits the node selector and the volumes, and has the fewest
-/// Pods of the same labels. Taints, resources and affinity terms are not weighed here; Pods of one
-/// cluster spread by the count alone.
+/// Assigns each Pod to a ready node that matches its node selector and volumes, preferring the node
+/// with the fewest Pods that have the same labels. Taints, resources and affinity are ignored.
 final class Scheduler {
 
   /// A node for a Pod, or why there is none.
@@ -23,8 +22,8 @@ final class Scheduler {
 
   private Scheduler() {}
 
-  /// @param claims the Pod's claims that exist
-  /// @param volumeNodes node of each bound volume by its name
+  /// @param claims the Pod's existing claims
+  /// @param volumeNodes the node of each bound volume, by volume name
   static Choice choose(
       ObjectNode pod,
       List<ObjectNode> nodes,

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The folders that stand for a Pod's volumes: claims below `volumes/` by the name of their
-/// PersistentVolume, everything else below the Pod's own folder, which goes with the Pod.
+/// The directories behind a Pod's volumes. Claims are in `volumes/`, named after their
+/// PersistentVolume. Other volumes are in the Pod's own directory, which is deleted with the Pod.
 final class Volumes {
 
   private final Path claims;
@@ -32,7 +32,7 @@ final class Volumes {
     return claims.resolve(volumeName);
   }
 
-  /// Makes the folders of a Pod and fills them. Mount path to folder, for one container.
+  /// Creates and fills a Pod's volumes. Returns the directory for each mount path of a container.
   Map<String, Path> mounts(JsonNode container, ContainerCommand.Place place) {
     var byName = new LinkedHashMap<String, Path>();
     for (JsonNode volume : Json.items(place.pod(), "spec", "volumes")) {
@@ -52,7 +52,7 @@ final class Volumes {
     return mounts;
   }
 
-  /// Fills the Pod's own folders anew.
+  /// Rewrites the contents of the Pod's volumes, except claims.
   void refresh(ContainerCommand.Place place) {
     for (JsonNode volume : Json.items(place.pod(), "spec", "volumes")) {
       if (!Json.has(volume, "persistentVolumeClaim")) {
@@ -61,7 +61,7 @@ final class Volumes {
     }
   }
 
-  /// Removes what belongs to a Pod alone.
+  /// Deletes the Pod's own directory.
   void remove(String podUid) {
     delete(pods.resolve(podUid));
   }
@@ -139,7 +139,7 @@ final class Volumes {
     }
   }
 
-  /// Removes a folder with all in it.
+  /// Deletes a directory recursively.
   static void delete(Path folder) {
     if (!Files.exists(folder)) {
       return;

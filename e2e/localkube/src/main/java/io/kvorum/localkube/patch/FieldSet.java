@@ -10,13 +10,13 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// A set of places in an object, as Kubernetes writes it in `fieldsV1`.
+/// An immutable set of field paths, as Kubernetes writes it in `fieldsV1`.
 ///
-/// A tree of path elements: `f:name` a field, `k:{"key":…}` an element of a keyed list, `v:…` an
-/// element of a set. Immutable.
+/// It is a tree of path elements: `f:name` is a field, `k:{"key":…}` an item of a keyed list, and
+/// `v:…` an item of a set.
 ///
-/// @param member this place itself is in the set
-/// @param children the places below, by path element
+/// @param member whether this path itself is in the set
+/// @param children the nested paths, by path element
 record FieldSet(boolean member, SortedMap<String, FieldSet> children) {
 
   static final FieldSet NONE = new FieldSet(false, new TreeMap<>());
@@ -44,7 +44,7 @@ record FieldSet(boolean member, SortedMap<String, FieldSet> children) {
     return node;
   }
 
-  /// All places that an object says something about.
+  /// All paths that a value sets.
   static FieldSet of(JsonNode value, Schema schema) {
     if (schema.merge().atomic()) {
       return SELF;
@@ -130,7 +130,7 @@ record FieldSet(boolean member, SortedMap<String, FieldSet> children) {
     return new FieldSet(member && other.member, common);
   }
 
-  /// Without the places at or below a path of fields.
+  /// A copy without a path and everything below it.
   FieldSet without(String... path) {
     FieldSet child = children.get("f:" + path[0]);
     if (child == null) {
@@ -149,7 +149,7 @@ record FieldSet(boolean member, SortedMap<String, FieldSet> children) {
     return new FieldSet(member, rest);
   }
 
-  /// Only the places below one top-level field.
+  /// Only the paths below one top-level field.
   FieldSet onlyBelow(String field) {
     FieldSet child = children.get("f:" + field);
     if (child == null) {
@@ -160,7 +160,7 @@ record FieldSet(boolean member, SortedMap<String, FieldSet> children) {
     return new FieldSet(false, one);
   }
 
-  /// The members as paths for people: `.spec.containers[name="a"].image`.
+  /// The paths in readable form: `.spec.containers[name="a"].image`.
   List<String> paths() {
     var paths = new ArrayList<String>();
     collect("", paths);

@@ -9,7 +9,7 @@ import io.kvorum.localkube.json.Json;
 /// RFC 6902: a list of operations on paths.
 public final class JsonPatch {
 
-  /// A patch with more operations than this is no honest patch.
+  /// The maximum number of operations in a patch.
   private static final int MAX_OPERATIONS = 10_000;
 
   private JsonPatch() {}

@@ -12,13 +12,13 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Who owns which field of an object, and server-side apply, which asks for it.
+/// Tracks field ownership (`managedFields`) and implements server-side apply.
 public final class ManagedFields {
 
-  /// Owner of all fields an object had before its first apply, when it had no owners at all.
+  /// The manager of an object's existing fields if it has no managers at its first apply.
   private static final String BEFORE_FIRST_APPLY = "before-first-apply";
 
-  /// Fields nobody owns: identity and what the server keeps.
+  /// The metadata fields that have no manager: the identity, and the fields that the server sets.
   private static final List<String> SERVER_FIELDS =
       List.of(
           "name",
@@ -33,22 +33,22 @@ public final class ManagedFields {
           "selfLink",
           "managedFields");
 
-  /// Who writes, and how.
+  /// The author of a write.
   ///
   /// @param name the field manager
   /// @param apiVersion the version the fields are written in
   /// @param subresource `status`, `scale`, or ""
-  /// @param time the moment of the write, for the record
+  /// @param time the timestamp of the write
   public record Manager(String name, String apiVersion, String subresource, String time) {}
 
-  /// What an apply led to.
+  /// The result of an apply.
   public sealed interface Applied {
     record Merged(ObjectNode object) implements Applied {}
 
     record Conflicts(List<Conflict> conflicts) implements Applied {}
   }
 
-  /// One field that somebody else owns with another value.
+  /// A field that another manager owns with a different value.
   public record Conflict(String manager, String apiVersion, String operation, String field) {
     public String message() {
       String verb = operation.equals("Apply") ? "" : " using " + apiVersion;
@@ -56,7 +56,7 @@ public final class ManagedFields {
     }
   }
 
-  /// One owner's entry.
+  /// One entry of `managedFields`.
   private record Entry(
       String manager,
       String operation,
@@ -78,7 +78,7 @@ public final class ManagedFields {
 
   private ManagedFields() {}
 
-  /// Records a create or update: what changed now belongs to the writer. Changes `after`.
+  /// Records a create or update in `after`: the writer now owns the changed fields.
   public static void recordUpdate(
       @Nullable ObjectNode before, ObjectNode after, Schema schema, Manager writer) {
     ObjectNode base = before == null ? Json.object() : before;
@@ -103,7 +103,7 @@ public final class ManagedFields {
     write(after, result);
   }
 
-  /// A client that sends an explicitly empty list forgets all owners.
+  /// Whether the client sent an explicitly empty list, which clears all managers.
   private static boolean cleared(ObjectNode object) {
     JsonNode sent = Json.at(object, "metadata", "managedFields");
     return sent != null
@@ -174,7 +174,8 @@ public final class ManagedFields {
     return conflicts;
   }
 
-  /// What of a set a writer can own: not the server's fields, and on a subresource only its part.
+  /// The part of a set that a writer can own. It excludes the server's fields, and is limited to
+  /// the status for the `status` subresource.
   private static FieldSet owned(FieldSet set, Manager writer) {
     FieldSet left = new FieldSet(false, set.children()).without("apiVersion").without("kind");
     for (String name : SERVER_FIELDS) {
@@ -203,7 +204,7 @@ public final class ManagedFields {
     return entries;
   }
 
-  /// Writes the entries; of equal ones the last, and none without fields. Applies stand first.
+  /// Writes the non-empty entries, Apply entries first. Of duplicate entries, the last one wins.
   private static void write(ObjectNode object, List<Entry> entries) {
     Map<String, Entry> distinct = new LinkedHashMap<>();
     for (Entry each : entries) {

@@ -130,7 +130,7 @@ public final class StrategicPatch {
     return -1;
   }
 
-  /// The directives that name a list of the same object: deletions and the order of elements.
+  /// Applies the list directives of an object: deletions and element order.
   private static void lists(ObjectNode target, ObjectNode patch, Schema schema) {
     for (Map.Entry<String, JsonNode> directive : patch.properties()) {
       String name = directive.getKey();
@@ -157,8 +157,7 @@ public final class StrategicPatch {
     }
   }
 
-  /// Elements named by the order stand in that order; the others keep their place behind the
-  /// element they followed.
+  /// Sorts the elements that `order` names. Each other element stays after the one it followed.
   private static ArrayNode ordered(ArrayNode array, JsonNode order, String key) {
     var wanted = new ArrayList<JsonNode>();
     for (JsonNode each : order) {

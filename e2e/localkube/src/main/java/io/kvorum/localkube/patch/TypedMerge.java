@@ -10,12 +10,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Merging, comparing and cutting of objects along the structure that a schema gives them.
+/// Merges, compares and prunes objects according to their schema.
 final class TypedMerge {
 
   private TypedMerge() {}
 
-  /// The live object with all that was applied laid over it.
+  /// Merges the applied value over the live one.
   static JsonNode merge(@Nullable JsonNode live, JsonNode applied, Schema schema) {
     if (live == null || schema.merge().atomic()) {
       return applied.deepCopy();
@@ -49,7 +49,7 @@ final class TypedMerge {
     return items;
   }
 
-  /// The places whose values the second object has new or different.
+  /// The paths that are new or changed in `after`.
   static FieldSet changed(@Nullable JsonNode before, JsonNode after, Schema schema) {
     if (before == null) {
       return FieldSet.of(after, schema);
@@ -88,7 +88,7 @@ final class TypedMerge {
     }
   }
 
-  /// Removes from the object what `gone` names, except where `kept` names it or something below.
+  /// Removes the paths in `gone` from the value, unless `kept` contains them or a path below them.
   static void cut(JsonNode value, FieldSet gone, FieldSet kept, Schema schema) {
     if (value instanceof ObjectNode object) {
       gone.children()

@@ -137,7 +137,7 @@ public final class BuiltinTypes {
     };
   }
 
-  /// A quantity may be written as a number, too: its type stays open.
+  /// A quantity may also be written as a number, so its type is `ANY`.
   private static Schema scalar(JsonType type, String format) {
     boolean open = format.equals("quantity") || format.equals("int-or-string");
     return new Schema(

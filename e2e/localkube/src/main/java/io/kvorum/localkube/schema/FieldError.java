@@ -2,14 +2,14 @@ package io.kvorum.localkube.schema;
 
 import com.fasterxml.jackson.databind.JsonNode;
 
-/// One thing that is wrong with one field, in the words Kubernetes uses.
+/// A validation error of one field, worded as in Kubernetes.
 ///
 /// @param path the field, such as `spec.containers[0].name`
-/// @param kind what sort of wrong
-/// @param message the whole sentence without the path
+/// @param kind the type of error
+/// @param message the message without the path
 public record FieldError(String path, Kind kind, String message) {
 
-  /// Kubernetes' reasons of a cause in a Status.
+  /// The `reason` values of a cause in a Kubernetes Status.
   public enum Kind {
     REQUIRED("FieldValueRequired"),
     INVALID("FieldValueInvalid"),
@@ -61,7 +61,7 @@ public record FieldError(String path, Kind kind, String message) {
     return new FieldError(path, Kind.DUPLICATE, "Duplicate value: " + shown(value));
   }
 
-  /// Path and message, as one reads it on a terminal.
+  /// The path and message, as kubectl prints them.
   public String sentence() {
     return path + ": " + message;
   }

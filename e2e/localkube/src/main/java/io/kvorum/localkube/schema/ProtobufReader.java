@@ -14,11 +14,11 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Reads objects in Kubernetes' protobuf form, in which kubectl sends what its `create` and `auth`
-/// commands make. Only the types in `builtin.wire` are known; anything else is refused by name.
+/// Decodes Kubernetes' protobuf encoding, which kubectl uses for its `create` and `auth` commands.
+/// Only the types in `builtin.wire` are supported. The error for any other type names it.
 public final class ProtobufReader {
 
-  /// What every such body begins with.
+  /// The prefix of every protobuf body.
   private static final byte[] MAGIC = {'k', '8', 's', 0};
 
   private static final Map<String, Map<Integer, String>> NUMBERS = numbers();

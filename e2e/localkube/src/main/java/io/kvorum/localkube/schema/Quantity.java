@@ -13,7 +13,7 @@ public record Quantity(BigDecimal value) implements Comparable<Quantity> {
       Pattern.compile(
           "([+-]?(?:\\d+\\.?\\d*|\\.\\d+))(?:([eE][+-]?\\d+)|([KMGTPE]i|[numkMGTPE])?)");
 
-  /// The quantity a text means; empty when it means none.
+  /// Parses a quantity. Returns empty if the text is invalid.
   public static Optional<Quantity> parse(String text) {
     Matcher form = FORM.matcher(text);
     if (!form.matches()) {

@@ -8,18 +8,17 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// What a value may look like: Kubernetes' structural schema, for built-in and custom resources
-/// alike.
+/// A Kubernetes structural schema, for both built-in and custom resources.
 ///
-/// @param definition the name under which OpenAPI shows this type, or "" when it stands inline
+/// @param definition the type's OpenAPI name, or "" for an inline type
 /// @param type the JSON type; `ANY` leaves it open
 /// @param format OpenAPI's format, or ""
 /// @param properties the known fields of an object, in their order
 /// @param items the type of a list's elements
 /// @param values the type of a map's values (additionalProperties)
 /// @param merge how lists and maps merge
-/// @param limits which values are refused
-/// @param traits the rest that is either so or not
+/// @param limits the value validations
+/// @param traits the boolean properties
 /// @param rules CEL rules on the value
 /// @param defaultValue filled in when the value is absent
 /// @param source the OpenAPI text this was read from, for custom resources
@@ -48,7 +47,7 @@ public record Schema(
     ANY
   }
 
-  /// Yes-or-no properties of a schema.
+  /// The boolean properties of a schema.
   public enum Trait {
     NULLABLE,
     /// Unknown fields stay (x-kubernetes-preserve-unknown-fields).
@@ -58,11 +57,11 @@ public record Schema(
     INT_OR_STRING
   }
 
-  /// How two values of one place become one.
+  /// How two values of a field are merged.
   ///
   /// @param atomic the value changes only as a whole
   /// @param set a list of distinct scalars
-  /// @param keys the fields that tell a list's elements apart; none for other lists
+  /// @param keys the fields that identify a list's elements; none for other lists
   /// @param patchKey the key of strategic merge patches, or ""
   /// @param retainKeys strategic patches may list the keys that stay
   public record Merge(
@@ -75,7 +74,7 @@ public record Schema(
     }
   }
 
-  /// The validations that a single value is judged by; absent bounds are null, absent sets empty.
+  /// The value validations. An absent bound is null, and an absent list is empty.
   public record Limits(
       List<String> required,
       List<JsonNode> oneOfValues,
@@ -160,7 +159,7 @@ public record Schema(
       String fieldPath,
       boolean optionalOldSelf) {}
 
-  /// A schema that says nothing: everything is allowed and kept.
+  /// A schema that allows and preserves everything.
   public static final Schema ANYTHING =
       new Schema(
           "",
@@ -258,7 +257,7 @@ public record Schema(
         source);
   }
 
-  /// The same schema with one more or another field.
+  /// A copy with one field added or replaced.
   public Schema withField(String name, Schema field) {
     var fields = new LinkedHashMap<>(properties);
     fields.put(name, field);

@@ -21,7 +21,7 @@ public final class SchemaReader {
 
   private SchemaReader() {}
 
-  /// The schema of whole objects: what the definition says, and Kubernetes' own metadata.
+  /// Reads a resource's root schema, and adds `apiVersion`, `kind` and `metadata`.
   public static Schema readResource(ObjectNode source) {
     Schema read = read(source);
     Schema metadata = BuiltinTypes.type("meta.v1.ObjectMeta");

@@ -17,10 +17,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 
-/// Judges an object by its schema; CEL rules are judged elsewhere.
+/// Validates an object against its schema, except for CEL rules.
 public final class Validation {
 
-  /// Patterns come from schemas, which are few.
+  /// This cache needs no bound, because the patterns come from the few schemas.
   private static final Map<String, Pattern> PATTERNS = new ConcurrentHashMap<>();
 
   private final List<FieldError> errors = new ArrayList<>();
@@ -121,7 +121,7 @@ public final class Validation {
     return schema.merge().set() || schema.merge().map() || schema.limits().unique();
   }
 
-  /// What tells an element of a list apart from the others.
+  /// The identity of a list item: its map keys, or else the item itself.
   private static JsonNode identity(JsonNode item, Schema schema) {
     if (!schema.merge().map()) {
       return item;

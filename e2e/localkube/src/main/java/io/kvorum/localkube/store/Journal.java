@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
 
 /// The store's file: one line for each change, `checksum SPACE json`.
 ///
-/// Reading stops at the first line that is torn or damaged: a process or machine that died in the
-/// middle of a write leaves such a tail, and nothing behind it was ever acknowledged. Streams, not
-/// channels: an interrupted thread would close a channel for everybody.
+/// Reading stops at the first torn or corrupt line. A crash during a write leaves such a tail, and
+/// nothing after it was acknowledged. The journal uses streams, because an interrupt would close a
+/// shared channel.
 final class Journal implements AutoCloseable {
 
-  /// Hears of each change in the file; a null object was deleted.
+  /// Receives each change in the file. A null object means a deletion.
   interface Reader {
     void change(ObjectKey key, long version, @Nullable ObjectNode object);
   }
@@ -73,7 +73,7 @@ final class Journal implements AutoCloseable {
     return start;
   }
 
-  /// Appends one change; it survives this process at once, and the machine after `sync`.
+  /// Appends one change. It survives a process crash immediately, and a machine crash after `sync`.
   void append(ObjectKey key, long version, @Nullable ObjectNode object) {
     write(line(key, version, object));
   }
@@ -94,7 +94,7 @@ final class Journal implements AutoCloseable {
     return size;
   }
 
-  /// Starts a new file that holds just these objects, and replaces the old one by it.
+  /// Replaces the file with a new one that holds only these objects.
   void rewrite(Collection<StoredObject> objects, long version) {
     Path fresh = file.resolveSibling(file.getFileName() + ".new");
     FileOutputStream old = out;

@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /// One change of one object, in the order of versions.
 ///
-/// @param version the version the store had afterwards
+/// @param version the store's version after the change
 /// @param before the object before, or null when it was created
 /// @param after the object after, or null when it was deleted
 public record ObjectChange(

@@ -2,10 +2,10 @@ package io.kvorum.localkube.store;
 
 import java.util.Comparator;
 
-/// Where an object is kept.
+/// The key of an object in the store.
 ///
 /// @param resource `pods`, or with a group `storeclusters.kvorum.io`
-/// @param namespace the namespace, or "" for a cluster's own objects
+/// @param namespace the namespace, or "" for cluster-scoped objects
 /// @param name the object's name
 public record ObjectKey(String resource, String namespace, String name)
     implements Comparable<ObjectKey> {

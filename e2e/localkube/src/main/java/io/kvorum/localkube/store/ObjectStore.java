@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
 
 /// All objects in memory, ordered by key, with one version counter for all of them.
 ///
-/// A write is in the journal before it is visible, and synced before it is acknowledged; syncs of
-/// writers that wait at the same time are shared. Recent changes are remembered, so that a watch
-/// can resume and a list can be read as it was at an earlier version.
+/// A write is appended to the journal before it is visible, and synced before it is acknowledged.
+/// Concurrent writers share a sync. Recent changes are kept, so that a watch can resume and a list
+/// can be read at an earlier version.
 public final class ObjectStore implements AutoCloseable {
 
-  /// Changes remembered: some minutes of a busy operator.
+  /// The number of changes to keep: a few minutes' worth for a busy operator.
   private static final int MAX_HISTORY = 10_000;
 
   /// The journal is rewritten when it is this large and mostly outdated.
@@ -46,7 +46,7 @@ public final class ObjectStore implements AutoCloseable {
   /// The version of the latest change.
   private long version;
 
-  /// Changes up to this version are forgotten.
+  /// Changes up to this version have been dropped from the history.
   private long forgotten;
 
   private volatile long synced;
@@ -86,7 +86,7 @@ public final class ObjectStore implements AutoCloseable {
     }
   }
 
-  /// All objects of a resource, in one namespace or ("") in all of them.
+  /// All objects of a resource in one namespace, or in all namespaces for "".
   public Listing list(String resource, String namespace) {
     lock.lock();
     try {
@@ -96,7 +96,7 @@ public final class ObjectStore implements AutoCloseable {
     }
   }
 
-  /// As `list`, as it was at an earlier version; empty when that is forgotten.
+  /// Like `list`, but at an earlier version. Empty if that version is no longer in the history.
   public Optional<Listing> listAt(String resource, String namespace, long earlier) {
     lock.lock();
     try {
@@ -136,7 +136,7 @@ public final class ObjectStore implements AutoCloseable {
     return objects.subMap(from, true, to, false).values();
   }
 
-  /// Adds an object. The object becomes the store's: its resourceVersion is set here.
+  /// Adds an object. The store takes ownership of it and sets its resourceVersion.
   public WriteResult create(ObjectKey key, ObjectNode object) {
     return write(key, 0, object);
   }
@@ -183,7 +183,7 @@ public final class ObjectStore implements AutoCloseable {
     return shown;
   }
 
-  /// The state after the write; of a deleted object its last state at the version of its end.
+  /// The state after the write. For a deletion, the last state with the version of the deletion.
   private static StoredObject stamped(
       ObjectKey key, long next, @Nullable ObjectNode object, @Nullable StoredObject before) {
     ObjectNode state = object;
@@ -211,7 +211,7 @@ public final class ObjectStore implements AutoCloseable {
     }
   }
 
-  /// Whoever gets the lock syncs for all who wait behind.
+  /// Group commit: the thread that gets the lock syncs for all waiting threads.
   private void sync(long wanted) {
     if (synced >= wanted) {
       return;
@@ -228,8 +228,8 @@ public final class ObjectStore implements AutoCloseable {
     }
   }
 
-  /// Changes of the keys that pass the filter, after the given version; empty when some of them are
-  /// forgotten. Version 0 means from now on.
+  /// Watches the matching keys for changes after a version. Version 0 means from now on. Empty if
+  /// the version is no longer in the history.
   public Optional<StoreWatch> watch(Predicate<ObjectKey> filter, long after) {
     lock.lock();
     try {

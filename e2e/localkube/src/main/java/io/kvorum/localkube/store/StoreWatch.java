@@ -23,12 +23,12 @@ public final class StoreWatch implements AutoCloseable {
     this.filter = filter;
   }
 
-  /// The next change, or null when none came in time.
+  /// The next change, or null on timeout.
   public @Nullable ObjectChange poll(long timeout, TimeUnit unit) throws InterruptedException {
     return waiting.poll(timeout, unit);
   }
 
-  /// The next change, waiting for it as long as it takes.
+  /// Blocks until the next change arrives.
   public ObjectChange take() throws InterruptedException {
     return waiting.take();
   }

@@ -5,9 +5,9 @@ import io.kvorum.localkube.json.Json;
 
 /// One version of one object.
 ///
-/// @param key where it is kept
+/// @param key its key in the store
 /// @param version the resourceVersion of this version
-/// @param object never changed once it is here: copy it before changing anything
+/// @param object shared, so copy it before changing it
 public record StoredObject(ObjectKey key, long version, ObjectNode object) {
 
   public String uid() {

@@ -59,7 +59,7 @@ final class PodColumns {
     return status;
   }
 
-  /// What an init container that is not done says; "" for one that is.
+  /// The status of an unfinished or failed init container; "" if it has succeeded.
   private static String initial(JsonNode container) {
     JsonNode ended = Json.at(container, "state", "terminated");
     if (ended != null) {

@@ -19,7 +19,7 @@ final class Detached {
   private static final String CHILD = "KVORUM_DETACHED";
   private static final long LOOK_MILLIS = 200;
 
-  /// What a start may take beyond waiting for the clusters.
+  /// The time allowed for startup, in addition to the wait for the clusters.
   private static final Duration START = Duration.ofSeconds(60);
 
   private Detached() {}
@@ -29,7 +29,8 @@ final class Detached {
     return System.getenv(CHILD) != null;
   }
 
-  /// Shows what the background process says until it is ready; 0 when it is, 1 when it is not.
+  /// Starts the background process and relays its output until it is ready. Returns 0 if it becomes
+  /// ready, and 1 otherwise.
   static int start(
       StateDir chosen, List<String> arguments, Duration wait, PrintWriter out, PrintWriter err)
       throws IOException, InterruptedException {

@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
     sortOptions = false)
 public final class DownCommand implements Callable<Integer> {
 
-  /// Members get their grace period, and some time on top.
+  /// The members' grace period plus a margin.
   private static final long STOP_SECONDS = 60;
 
   @Mixin private StateOption state = new StateOption();

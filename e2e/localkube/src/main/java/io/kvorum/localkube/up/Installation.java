@@ -26,14 +26,15 @@ public final class Installation {
     this.manifests = root.resolve("manifests");
   }
 
-  /// Definitions, rights and the operator itself; again on each start, so that they are current.
+  /// Applies the CRDs, the RBAC objects and the operator. Runs on every start, to keep them
+  /// current.
   public void operator() throws IOException {
     for (ObjectNode object : Manifests.read(manifests)) {
       apply(object);
     }
   }
 
-  /// The sample cluster, once in the life of a state folder: what became of it is the user's.
+  /// Applies the sample cluster once per state directory, so that the user's changes are kept.
   public void sampleOnce() throws IOException {
     Path marker = kubernetes.folder().server("sample-applied");
     if (!Files.exists(marker)) {
@@ -57,7 +58,7 @@ public final class Installation {
     }
   }
 
-  /// All clusters in it; none while their definition is absent.
+  /// All StoreClusters, or none if the CRD is not installed.
   public List<ObjectNode> clusters() {
     Optional<ResourceType> type =
         kubernetes.api().catalogue().ofKind("kvorum.io/v1alpha1", "StoreCluster");

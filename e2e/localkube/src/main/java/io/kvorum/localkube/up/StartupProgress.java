@@ -37,7 +37,7 @@ public final class StartupProgress {
     out.flush();
   }
 
-  /// Waits until a condition holds, telling what changes meanwhile; false when time is up.
+  /// Waits for a condition and prints changes in the meantime. Returns false on timeout.
   public boolean await(Duration bound, BooleanSupplier condition) throws InterruptedException {
     long end = System.nanoTime() + bound.toNanos();
     try (StoreWatch watch = kubernetes.api().changes(key -> !key.resource().startsWith("leases"))) {
@@ -51,7 +51,7 @@ public final class StartupProgress {
         }
         watch.poll(LOOK_MILLIS, TimeUnit.MILLISECONDS);
         while (watch.poll(0, TimeUnit.MILLISECONDS) != null) {
-          // All that is known by now is told at once.
+          // Drain the queue, so that pending changes are printed together.
         }
       }
     }
