@@ -5,10 +5,10 @@ package io.kvorum.node.sim;
 final class ClientOperation {
   static final long NOTHING = 0;
 
-  /// Has not ended, and never will.
+  /// The return time of an operation that has not returned.
   static final long NEVER = Long.MAX_VALUE;
 
-  /// What is asked.
+  /// The client's request.
   sealed interface Request {
     record Put(long value) implements Request {}
 
@@ -18,7 +18,7 @@ final class ClientOperation {
     record CompareAndSet(long expected, long value) implements Request {}
   }
 
-  /// What the client was told.
+  /// The response that the client received.
   sealed interface Result {
     /// The write is done.
     record Done() implements Result {}
@@ -26,10 +26,10 @@ final class ClientOperation {
     /// The key had this value; nothing was written.
     record Seen(long value) implements Result {}
 
-    /// Nothing was written, for sure.
+    /// Definitely nothing was written.
     record Refused() implements Result {}
 
-    /// It may take effect at any time from its beginning on, or never.
+    /// It may take effect at any time after its invocation, or never.
     record Unknown() implements Result {}
   }
 
@@ -52,7 +52,7 @@ final class ClientOperation {
     waited = false;
   }
 
-  /// Nobody waits for an answer any more.
+  /// Stops waiting for a response. The outcome stays unknown.
   void giveUp() {
     waited = false;
   }

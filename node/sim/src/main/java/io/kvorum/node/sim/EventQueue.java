@@ -24,7 +24,7 @@ final class EventQueue {
     events.add(new Event(now + delay, sequence++, action));
   }
 
-  /// Lets everything happen until this time.
+  /// Runs all events up to this time.
   void runUntil(long time) {
     while (!events.isEmpty() && events.element().time <= time) {
       Event event = events.remove();

@@ -7,10 +7,10 @@ import java.util.random.RandomGenerator;
 ///
 /// Times are in hundredths of a tick. Probabilities are per message or per tick.
 ///
-/// @param members how many members found the cluster
-/// @param ticks how long faults go on
+/// @param members the number of initial members
+/// @param ticks how long the faults last
 /// @param orderedLinks whether messages of one link stay in order
-/// @param catchUpEntries what a log keeps for slow followers
+/// @param catchUpEntries the entries that a log keeps for slow followers
 /// @param segmentBytes the size of the log's segments
 record FaultProfile(
     int members,
@@ -40,12 +40,12 @@ record FaultProfile(
         1024 << random.nextInt(1, 4));
   }
 
-  /// Without faults: what a test adds by hand is all there is.
+  /// A profile without faults, for tests that inject their own.
   static FaultProfile fair(int members) {
     return new FaultProfile(members, 0, true, 10, 0, 0, 5, 5, false, 50, 8192);
   }
 
-  /// The same world with a network that loses, doubles and reorders nothing.
+  /// The same profile with a network that does not lose, duplicate or reorder messages.
   FaultProfile withFairLinks() {
     return new FaultProfile(
         members,
@@ -61,7 +61,7 @@ record FaultProfile(
         segmentBytes);
   }
 
-  /// A chance that is zero every other time.
+  /// Draws a probability, which is zero in half of the runs.
   static double sometimes(RandomGenerator random, double most) {
     return random.nextBoolean() ? random.nextDouble(most) : 0;
   }

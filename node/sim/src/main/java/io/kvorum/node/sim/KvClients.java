@@ -34,7 +34,7 @@ final class KvClients {
     this.world = world;
   }
 
-  /// An operation on its way through one member.
+  /// A pending operation on one member.
   static final class Call implements Caller {
     private final SimulatedProcess life;
     private final long id;
@@ -127,7 +127,7 @@ final class KvClients {
     return operation;
   }
 
-  /// The process that the calls went through has ended: their fate is unknown.
+  /// The process that handled these calls has died, so their outcome is unknown.
   void lost(SimulatedProcess life) {
     waiting.values().stream()
         .filter(call -> call.life == life)
@@ -135,7 +135,7 @@ final class KvClients {
     waiting.values().removeIf(call -> call.life == life);
   }
 
-  /// The planted bug: these entries are in a leader's log, and that is taken for enough.
+  /// The planted bug: acknowledges entries as soon as they are in the leader's log.
   void acknowledgeEarly(List<Entry> entries) {
     for (Entry entry : entries) {
       Call call =
@@ -239,7 +239,7 @@ final class KvClients {
     return first == null ? ClientOperation.NOTHING : Long.parseLong(first.value().toString());
   }
 
-  /// Judges what was heard on each key; returns how many histories were too long to be judged.
+  /// Checks each key's history for linearizability. Returns how many were too long to check.
   int requireLinearizable() {
     int undecided = 0;
     for (int key = 0; key < SimulationPlan.KEYS; key++) {

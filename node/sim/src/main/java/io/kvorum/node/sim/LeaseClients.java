@@ -24,30 +24,30 @@ final class LeaseClients {
   static final LeaseSettings SETTINGS =
       new LeaseSettings(Simulation.TICK, Simulation.ELECTION_TICKS, 3);
 
-  /// Much longer than the time between two notes of what is left.
+  /// Much longer than the checkpoint interval.
   static final int LONG_SECONDS = 20;
 
-  /// Above the ids of those whose time nobody judges.
+  /// Above the ids of the background leases, whose lifetime is not checked.
   private static final long FIRST_ID = 1_000;
 
   private static final int UNITS_PER_SECOND = 1_000;
 
-  /// The share of its time that the fastest clock gives a lease.
+  /// The fraction of its TTL that a lease gets on the fastest clock.
   private static final double FASTEST = SimulatedProcess.MIN_TICK_UNITS / 100.0;
 
-  /// For how long a deposed leader may renew what its successor has begun to count down.
+  /// How long a deposed leader may renew leases after its successor has started their clocks.
   private static final long TWO_LEADERS = 8L * Simulation.TICK;
 
   private final Simulation world;
   private final TreeMap<Long, Held> held = new TreeMap<>();
 
-  /// Request → when the leader of then decided to end a lease by it.
+  /// Request id → the time at which a leader decided on that revocation.
   private final Map<Long, Long> decided = new HashMap<>();
 
   private int renewals;
   private int expiries;
 
-  /// A lease as its holder and an all-seeing eye know it.
+  /// A lease as its holder and the checker know it.
   private static final class Held {
     final long id;
     final int seconds;
@@ -56,10 +56,10 @@ final class LeaseClients {
     boolean applied;
     boolean ended;
 
-    /// Its clock was restarted by then, and somebody was told.
+    /// The time of the grant or of the last acknowledged renewal.
     long promisedSince;
 
-    /// When its end was decided, once it has come about.
+    /// When its revocation was decided; set once that is applied.
     long endDecided;
 
     Held(long id, int seconds) {
@@ -73,13 +73,13 @@ final class LeaseClients {
     }
   }
 
-  /// A grant that somebody waits for.
+  /// A pending grant.
   record Grant(long lease) implements Caller {}
 
-  /// A renewal that waits for a quorum's word.
+  /// A renewal that waits for a quorum to confirm the leader.
   record Confirmation(SimulatedProcess life, long lease, boolean wasAlive) implements Caller {}
 
-  /// A renewal that waits until the note of a shorter rest is taken back.
+  /// A renewal that waits until the lease's checkpoint is reset to the full TTL.
   record TakingBack(long lease, long renewedAt) implements Caller {}
 
   LeaseClients(Simulation world) {
@@ -98,7 +98,7 @@ final class LeaseClients {
     return !held.isEmpty();
   }
 
-  // What clients do.
+  // Clients.
 
   /// Asks for a lease; its number must be new.
   void grant(SimulatedProcess life, int number, int seconds) {
@@ -114,7 +114,7 @@ final class LeaseClients {
     return id;
   }
 
-  /// Asks a member that believes to lead, mostly for a lease that has not ended.
+  /// Renews a lease, usually a live one, on a member that believes it is the leader.
   void renew(int which) {
     List<SimulatedProcess> leaders = world.lives().stream().filter(this::takesRenewals).toList();
     List<Held> candidates =
@@ -138,7 +138,8 @@ final class LeaseClients {
     return life.machine.isActing() && (anybody || life.lessor().isLeading());
   }
 
-  /// As the server does: `wasAlive` tells whether the lease must have lived when it was asked for.
+  /// Handles a renewal's result as the server does. `wasAlive` is whether the lease must have been
+  /// alive at the time of the request.
   private void settle(SimulatedProcess life, Held lease, boolean wasAlive, Lessor.Renewed renewed) {
     switch (renewed) {
       case Lessor.Renewed.Running(long _, boolean isNoted, long term) -> {
@@ -195,14 +196,14 @@ final class LeaseClients {
     return lease;
   }
 
-  // What leaders do.
+  // Leaders.
 
-  /// A leader asks for the end of a lease.
+  /// A leader proposes the revocation of an expired lease.
   void endIsDecided(long request) {
     decided.put(request, world.schedule.now());
   }
 
-  // What comes of it.
+  // Results.
 
   /// An entry was applied by some member, perhaps not the first.
   void applied(Entry entry, Answer answer) {
@@ -254,7 +255,7 @@ final class LeaseClients {
     Invariant.check(lease.ended || !wasAlive, "a lease that lives is not said to be gone", lease);
   }
 
-  /// Whether each that came about has ended.
+  /// Whether every granted lease has been revoked.
   boolean allEnded() {
     return held.values().stream().allMatch(lease -> !lease.applied || lease.ended);
   }

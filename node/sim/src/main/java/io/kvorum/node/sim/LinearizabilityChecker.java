@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 /// The check uses only responses. The black-box suite uses the store's revisions instead, which
 /// takes linear time but trusts their order.
 final class LinearizabilityChecker {
-  /// More are not tried: the histories of a run need a few thousand.
+  /// The search gives up after this many states. A run's histories need a few thousand.
   private static final int MAX_TRIALS = 60_000;
 
-  /// What a search comes to.
+  /// The result of a search.
   enum Verdict {
     EXPLAINED,
     UNEXPLAINED,
@@ -32,7 +32,7 @@ final class LinearizabilityChecker {
     UNDECIDED
   }
 
-  /// A beginning or an end, linked in order of time.
+  /// An invocation or a response, in a list ordered by time.
   private static final class Event {
     final ClientOperation operation;
     final int number;
@@ -98,14 +98,13 @@ final class LinearizabilityChecker {
     }
   }
 
-  /// Judges all operations on one key.
+  /// Checks all operations on one key.
   static Verdict of(List<ClientOperation> operations) {
     return new LinearizabilityChecker(relevant(operations)).search();
   }
 
-  /// Without those that had no effect, those that were not answered and show nothing, and those of
-  /// unknown fate whose value nobody ever saw: if there is an order with such a write, there is one
-  /// without it.
+  /// Drops refused operations, unanswered reads, and writes with an unknown outcome whose value
+  /// nobody saw. If a valid order includes such a write, there is also one without it.
   private static List<ClientOperation> relevant(List<ClientOperation> operations) {
     var seen = new HashSet<Long>();
     for (ClientOperation operation : operations) {
@@ -153,7 +152,7 @@ final class LinearizabilityChecker {
     return event.end == null && event.operation.returned() != ClientOperation.NEVER;
   }
 
-  /// Takes an operation next if the value allows it and this was not tried before.
+  /// Linearizes an operation next, if the value allows it and that state was not tried before.
   private boolean mayTake(Event begin) {
     OptionalLong after = after(begin.operation);
     if (after.isEmpty()) {
@@ -186,7 +185,7 @@ final class LinearizabilityChecker {
     return last.begin.next;
   }
 
-  /// The value behind the operation, if it can come next.
+  /// The value after the operation; empty if it cannot come next.
   private OptionalLong after(ClientOperation operation) {
     return switch (operation.request) {
       case ClientOperation.Request.Put(long written) -> OptionalLong.of(written);

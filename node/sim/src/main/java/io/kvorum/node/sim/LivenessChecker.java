@@ -10,19 +10,21 @@ import org.jspecify.annotations.Nullable;
 
 /// Checks that a cluster without faults makes progress within a time limit.
 final class LivenessChecker {
-  /// For each goal. Several elections may be needed: timeouts are drawn, and votes may split.
+  /// The limit for each goal. Several elections may be needed, because timeouts are random and
+  /// votes may split.
   private static final int MAX_TICKS = 60 * Simulation.ELECTION_TICKS;
 
   /// Values that no step of a plan writes.
   private static final long FIRST_VALUE = 1_000_000;
 
-  /// Numbers which no step of a plan has.
+  /// Lease numbers that no step of a plan uses.
   private static final int FIRST_LEASE = 1_000_000;
 
-  /// Between two changes of the leader: longer than between two notes of what is left of a lease.
+  /// The time between two leader changes. It is longer than the lease checkpoint interval.
   private static final int REIGN_TICKS = 45;
 
-  /// For all leases to end; each reign adds an election timeout and what was not noted yet.
+  /// The limit for all leases to expire. Each new leader adds an election timeout and the time
+  /// since the last checkpoint.
   private static final int MAX_LEASE_TICKS = 1_500;
 
   private final Simulation world;
@@ -46,8 +48,7 @@ final class LivenessChecker {
         require("member " + machine.id + " can read", () -> reads(machine, read));
       }
     }
-    // One more may have been added meanwhile, by a change that was asked for before the bad luck
-    // ended.
+    // A change that was requested before the faults ended may have added a member meanwhile.
     require("all members have caught up", () -> allReach(goal));
     if (world.leases.any()) {
       requireLeasesToEnd();
@@ -58,8 +59,8 @@ final class LivenessChecker {
     }
   }
 
-  /// What nobody renews ends; in some runs though leaders change all the time, for a lease that is
-  /// longer than any reign.
+  /// A lease that is not renewed must expire. Some runs keep changing the leader, with a lease that
+  /// is longer than any leader's term.
   private void requireLeasesToEnd() {
     RandomGenerator random = world.randomness.stream(Randomness.Purpose.LEASES, 1);
     boolean restless = random.nextInt(4) == 0;
@@ -93,7 +94,8 @@ final class LivenessChecker {
     return false;
   }
 
-  /// Whether a member that has lost its log leaves enough others: else nothing can be demanded.
+  /// Whether a quorum remains without the members that lost their logs. If not, no progress is
+  /// required.
   private boolean hasQuorum() {
     Membership members = newestMembership();
     if (members.voters().isEmpty()) {
@@ -116,7 +118,7 @@ final class LivenessChecker {
     throw new Invariant.Violation("liveness: " + goal + " within " + MAX_TICKS + " ticks");
   }
 
-  /// The leader may be about to lose its place: what is refused is asked again.
+  /// Retries a refused write, because the leader may be about to be deposed.
   private boolean writes() {
     ClientOperation now = underWay;
     if (now != null && now.result() instanceof ClientOperation.Result.Done) {
@@ -133,8 +135,8 @@ final class LivenessChecker {
     return false;
   }
 
-  /// A removal that was asked for before the bad luck ended may still come through, and a member
-  /// that comes up may find its log damaged.
+  /// A removal that was requested before the faults ended may still take effect, and a restarting
+  /// member may find its log damaged.
   private boolean reads(SimulatedMachine machine, int key) {
     ClientOperation now = underWay;
     SimulatedProcess life = machine.life();
@@ -159,7 +161,7 @@ final class LivenessChecker {
         && current.stream().allMatch(life -> life.state().appliedIndex() >= index);
   }
 
-  /// The members by the newest state.
+  /// The running processes of the newest membership.
   private List<SimulatedProcess> currentMembers() {
     Membership membership = newestMembership();
     var current = new ArrayList<SimulatedProcess>();
@@ -171,7 +173,7 @@ final class LivenessChecker {
     return current;
   }
 
-  /// What a member knew that does not run any more counts, too.
+  /// Includes changes that only a stopped member has applied.
   private Membership newestMembership() {
     Membership newest = world.oracle.newestMembership();
     if (newest.voters().isEmpty()) {

@@ -3,7 +3,7 @@ package io.kvorum.node.sim;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/// The simulator as a program: soaks over fresh seeds, and replays of one.
+/// The simulator's command line: runs many new seeds, or replays one.
 public final class Main {
   private static final int VIOLATED = 3;
   private static final int WRONG_FLAG = 2;

@@ -9,7 +9,7 @@ package io.kvorum.node.sim;
 /// @param number the step's number in the original plan; shrinking does not change it
 record PlanStep(int number, int tick, Act act) {
 
-  /// What is done.
+  /// The step's action.
   sealed interface Act {}
 
   // Clients.
@@ -21,7 +21,7 @@ record PlanStep(int number, int tick, Act act) {
   /// Writes if the key still has the value that this client's last answer showed.
   record CompareAndSet(int member, int key) implements Act {}
 
-  /// A command beside the keys that are judged: leases, compaction, deletions.
+  /// A command on keys that are not checked for linearizability: leases, compaction, deletions.
   record Background(int member, Kind kind, int number) implements Act {
     enum Kind {
       GRANT,
@@ -33,17 +33,17 @@ record PlanStep(int number, int tick, Act act) {
     }
   }
 
-  /// Bytes that are no command get into the log.
+  /// Proposes bytes that are not a valid command.
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
   record Nonsense(int member, byte[] bytes) implements Act {}
 
-  /// Somebody wants a lease that is judged; its number is the step's.
+  /// A client requests a lease whose lifetime is checked. The lease gets the step's number.
   record GrantLease(int member, int seconds) implements Act {}
 
-  /// Somebody renews one of the leases.
+  /// A client renews one of the leases.
   record RenewLease(int which) implements Act {}
 
-  /// A watcher looks for another member to follow.
+  /// A watcher switches to another member.
   record MoveWatcher(int watcher, int member) implements Act {}
 
   // Operators.
@@ -56,19 +56,19 @@ record PlanStep(int number, int tick, Act act) {
 
   record Transfer(int target) implements Act {}
 
-  /// SIGTERM, and a start later.
+  /// SIGTERM, followed by a restart.
   record Stop(int member, int downFor) implements Act {}
 
-  // Bad luck.
+  // Faults.
 
   record Kill(int member, int downFor) implements Act {}
 
   record PowerLoss(int member, int downFor) implements Act {}
 
-  /// The power goes at the disk operation that follows this many others.
+  /// The power fails after this many more disk operations, during the next one.
   record PowerLossDuring(int member, int operations, int downFor) implements Act {}
 
-  /// The disk operation that follows this many others fails.
+  /// A disk operation fails after this many have succeeded.
   record DiskFailure(int member, int operations, int downFor) implements Act {}
 
   record DiskFull(int member, int duration) implements Act {}
@@ -77,7 +77,7 @@ record PlanStep(int number, int tick, Act act) {
 
   record Pause(int member, int duration) implements Act {}
 
-  /// The process stops in order, and before it starts again a bit of its log flips.
+  /// The process stops cleanly, and one bit of its log flips before the restart.
   record BitFlip(int member, int where, int downFor) implements Act {}
 
   /// Separates the members whose bit is set from the others.
@@ -86,6 +86,6 @@ record PlanStep(int number, int tick, Act act) {
   /// A connection breaks and comes back.
   record Flap(int one, int other, int duration) implements Act {}
 
-  /// The store writes its memory to disk.
+  /// The store flushes to disk.
   record Flush(int member) implements Act {}
 }

@@ -31,7 +31,7 @@ public final class PropertyViolation extends AssertionError {
         : String.valueOf(violation.getMessage());
   }
 
-  /// What was violated, without the numbers of this run.
+  /// The violated property, without the details of this run.
   private static String property(Throwable violation) {
     String text = text(violation);
     int detail =

@@ -27,7 +27,7 @@ import java.util.TreeMap;
 /// Observes all members and checks the safety properties of the Raft paper and the guarantees to
 /// clients.
 final class SafetyChecker {
-  /// The hash over all of a state is compared at every so many entries; it costs a walk.
+  /// The full state hash is compared only every this many entries, because it scans the store.
   private static final int HASH_INTERVAL = 16;
 
   /// An entry and the term before it: by log matching, both follow from term and index.
@@ -36,10 +36,10 @@ final class SafetyChecker {
   /// A member's vote in a term.
   private record VoteKey(MemberId voter, long term) {}
 
-  /// What applying an entry came to.
+  /// The result of applying an entry.
   private record Effect(Entry entry, Answer answer) {}
 
-  /// All of a state in short.
+  /// A summary of a state.
   private record Content(long revision, long compactRevision, long keys, long term) {}
 
   private record Hash(long compactRevision, Outcome hashed) {}
@@ -57,8 +57,8 @@ final class SafetyChecker {
   /// Watcher → the revision up to which it has seen all.
   private final Map<Integer, Long> watched = new TreeMap<>();
 
-  /// The highest index that was applied, by the terms of those who applied it: it was committed in
-  /// that term or an earlier one. (Its entry's own term may be earlier than that.)
+  /// Term → the highest index that a member applied while in that term. The index was committed in
+  /// that term or an earlier one; the entry's own term may be earlier still.
   private final TreeMap<Long, Long> appliedByTerm = new TreeMap<>();
 
   private long highestApplied = 1;
@@ -72,8 +72,8 @@ final class SafetyChecker {
     return highestApplied;
   }
 
-  /// Who the members are by the newest entry that some member has applied, be it running or not;
-  /// empty before any.
+  /// The membership at the newest entry that any member has applied, running or not. Empty before
+  /// the first.
   Membership newestMembership() {
     return newestMembership;
   }
@@ -97,8 +97,8 @@ final class SafetyChecker {
     }
   }
 
-  /// Leader completeness: a new leader's log holds all that was committed in earlier terms. (It may
-  /// win late, by old votes, when a later term has gone on.)
+  /// Leader completeness: a new leader's log holds all that was committed in earlier terms.
+  /// (Delayed votes may elect it after a later term has begun.)
   void elected(MemberId member, long leaderTerm, LogView log) {
     for (long index : appliedByTerm.headMap(leaderTerm).values()) {
       Effect effect = effects.get(index);
@@ -110,16 +110,16 @@ final class SafetyChecker {
     }
   }
 
-  /// A vote has left its voter: it has one in a term.
+  /// A vote was sent. A member votes at most once per term.
   void voted(MemberId voter, long term, MemberId candidate) {
     MemberId earlier = votes.putIfAbsent(new VoteKey(voter, term), candidate);
     check(earlier == null || earlier.equals(candidate), "one vote in a term", voter);
   }
 
   /// State machine safety: at an index all members apply the same entry, with the same effect, and
-  /// memberships of neighbours differ by one voter at most.
+  /// consecutive memberships differ by at most one voter.
   ///
-  /// @param term the one that the applying member is in
+  /// @param term the applying member's current term
   void applied(List<Entry> batch, EntryApplier.Batch result, Cluster before, long term) {
     Cluster members = before;
     for (int i = 0; i < batch.size(); i++) {
@@ -188,7 +188,7 @@ final class SafetyChecker {
     return before.voters().size() - common + after.voters().size() - common <= 1;
   }
 
-  /// A member's state stands at an index: it is the state that others had there.
+  /// A member's state at an index must equal that of the other members there.
   void stands(MemberId member, ReadView view, boolean inFull) {
     var content =
         new Content(view.revision(), view.compactRevision(), view.keys(), view.appliedTerm());
@@ -233,14 +233,14 @@ final class SafetyChecker {
     watched.put(watcher, upTo);
   }
 
-  /// A watcher was told that what it wanted is compacted, and goes on from there.
+  /// A watcher's revision was compacted, so it resumes from this one.
   void watchedFrom(int watcher, long revision) {
     watched.merge(watcher, revision - 1, Math::max);
   }
 
-  /// A state that has come to the end holds everything that was ever promised.
+  /// A final state must hold every acknowledged write.
   ///
-  /// @param applied what it was waited for to apply; members go on with commands of their own
+  /// @param applied the index that it had to reach; members may go further with their own commands
   void holdsAcknowledged(ReadView view, long applied) {
     check(
         view.revision() >= highestAcknowledged && view.appliedIndex() >= applied,
@@ -255,7 +255,7 @@ final class SafetyChecker {
     }
   }
 
-  /// What this run has shown.
+  /// The statistics of this run.
   Simulation.Summary summary(int operations, int undecided, long ticks, LeaseClients leases) {
     return new Simulation.Summary(
         acknowledged,

@@ -5,7 +5,7 @@ import java.util.List;
 
 /// Finds a smaller plan that violates the same property, by omitting steps and faults.
 final class Shrinker {
-  /// Runs that may be spent; each takes a few milliseconds.
+  /// The limit on runs. Each takes a few milliseconds.
   private static final int MAX_RUNS = 400;
 
   private final PlantedBug bug;
@@ -15,7 +15,7 @@ final class Shrinker {
     this.bug = bug;
   }
 
-  /// The same violation with fewer circumstances, as far as that was found.
+  /// Returns the same violation with the smallest plan found.
   PropertyViolation shrink(PropertyViolation found) {
     PropertyViolation smallest = attempt(found, withFairLinks(found.plan()));
     int chunk = Math.max(1, smallest.plan().steps().size() / 2);
@@ -52,7 +52,7 @@ final class Shrinker {
     return smallest;
   }
 
-  /// The violation by another plan, or the given one if that plan does not violate the same.
+  /// Runs another plan. Returns its violation if the property is the same, and `known` otherwise.
   private PropertyViolation attempt(PropertyViolation known, SimulationPlan plan) {
     runs++;
     try {

@@ -21,7 +21,7 @@ final class SimulatedLogStage {
   private HardState lastHardState;
   private boolean busy;
 
-  /// The term in which this member was elected and its log not looked at yet.
+  /// The term in which this member was elected, until its log is checked for leader completeness.
   private long completeInTerm = NONE;
 
   /// The highest Ready that is written and not reported.
@@ -65,7 +65,7 @@ final class SimulatedLogStage {
     }
   }
 
-  /// Does all that waits. Behind a snapshot it goes on only when that is restored.
+  /// Runs all waiting tasks. At a snapshot, it pauses until the apply stage has restored it.
   private void perform() {
     while (!waiting.isEmpty()) {
       if (awaitsRestore(waiting.getFirst())) {
@@ -102,7 +102,7 @@ final class SimulatedLogStage {
         && !life.state().isRestored(persist.snapshot());
   }
 
-  /// A snapshot's state is in place.
+  /// The apply stage has restored a snapshot.
   void restored() {
     if (busy && !waiting.isEmpty() && !awaitsRestore(waiting.getFirst())) {
       life.later(random.nextInt(1, life.world.maxSyncDelay() + 1), this::perform);
@@ -139,7 +139,7 @@ final class SimulatedLogStage {
     }
   }
 
-  /// Has the log looked at once it holds what this member was elected with.
+  /// Checks leader completeness once the log holds the entries that this member was elected with.
   void checkCompleteIn(long term) {
     completeInTerm = term;
   }

@@ -18,27 +18,28 @@ import org.jspecify.annotations.Nullable;
 /// A power loss may drop, tear or reorder the log's unsynced writes. The store keeps what was
 /// flushed, and possibly some later batches, in order.
 final class SimulatedMachine {
-  /// A process that ended by itself is started again after this time.
+  /// A process that exited on its own is restarted after this time.
   private static final int RESTART_AFTER = 10 * Simulation.TICK;
 
   final MemberId id;
   final Simulation world;
 
-  /// Who founds the cluster together; empty for a member that joins later.
+  /// The cluster's initial members; empty for a member that joins later.
   final List<MemberRecord> founders;
 
   final SimulatedDisk disk;
   final RandomGenerator random;
 
-  /// Whether its program proposes what is forwarded to it in any term, as earlier versions do.
+  /// Whether it proposes forwarded commands in any term, as earlier versions do.
   final boolean forgetsTerms;
 
   private MemoryStore store = new MemoryStore();
 
-  /// What the store was before a snapshot replaced it, as long as a crash would bring it back.
+  /// The store that a snapshot replaced, while a crash could still bring it back.
   private @Nullable MemoryStore replaced;
 
-  /// Where the store was installed from a snapshot, until the log follows it. Durable with it.
+  /// The position of the installed snapshot, until the log is restarted after it. It is as durable
+  /// as the store.
   private @Nullable LogPosition installed;
 
   private @Nullable SimulatedProcess life;
@@ -99,7 +100,7 @@ final class SimulatedMachine {
     return Math.max(0, stalledUntil - world.schedule.now());
   }
 
-  // Life and death.
+  // Starting and stopping.
 
   void start() {
     if (gone || broken || life != null) {
@@ -117,8 +118,8 @@ final class SimulatedMachine {
     });
   }
 
-  /// A member whose log was altered may notice it at once, later or never, but must not go on once
-  /// it has. A log that nobody altered is never damaged.
+  /// A member may detect a corrupted log at once, later or never, but must stop when it does. A log
+  /// that was not corrupted must never be reported as damaged.
   private void noteDamage(DamagedLogException damaged) {
     if (!altered) {
       throw damaged;
@@ -131,7 +132,7 @@ final class SimulatedMachine {
     return broken;
   }
 
-  /// Does something during which the power may go or the disk fail, which both end the process.
+  /// Runs an action during which the power or the disk may fail. Either kills the process.
   void guard(Runnable action) {
     try {
       action.run();
@@ -153,7 +154,7 @@ final class SimulatedMachine {
     }
   }
 
-  /// The process ends; what it has written to files is safe, what is in its memory is not.
+  /// Kills the process. Its file writes survive, but its memory does not.
   void kill(int restartAfter) {
     world.timeline.add(id, "is killed", "");
     disk.kill();
@@ -166,7 +167,7 @@ final class SimulatedMachine {
     end(restartAfter);
   }
 
-  /// Ends in order: leadership handed over, log closed, state flushed.
+  /// Stops cleanly: transfers leadership, closes the log and flushes the state.
   void stop(int restartAfter) {
     stop(restartAfter, () -> {});
   }
@@ -212,7 +213,7 @@ final class SimulatedMachine {
     return survivor;
   }
 
-  /// The rows beside the keys, the applied index among them.
+  /// Copies the META rows, which include the applied index.
   private static void copyNumbers(MemoryStore from, MemoryStore to) {
     KvStore.Batch batch = to.newBatch();
     try (KvStore.Cursor rows = from.latest().cursor(Space.META, new byte[0], null)) {
@@ -224,7 +225,7 @@ final class SimulatedMachine {
     to.flush();
   }
 
-  /// Was removed from its cluster, and the others know: it never runs again.
+  /// Stops permanently, once the other members know of this member's removal.
   void leave() {
     world.timeline.add(id, "was removed and stops", "");
     SimulatedProcess ended = life;
@@ -235,7 +236,7 @@ final class SimulatedMachine {
     }
   }
 
-  // Bad luck.
+  // Faults.
 
   void losePowerDuring(int operations, int restartAfter) {
     downFor = restartAfter;
@@ -247,7 +248,7 @@ final class SimulatedMachine {
     disk.failAfter(operations);
   }
 
-  /// Behind a log that was closed in order every flaw can be told from a torn tail.
+  /// Stops cleanly first, because only then can recovery tell every flaw from a torn tail.
   void flipBit(int where, int restartAfter) {
     stop(
         restartAfter,
@@ -280,7 +281,7 @@ final class SimulatedMachine {
     stalledUntil = world.schedule.now() + duration;
   }
 
-  /// All bad luck ends, down to the last.
+  /// Ends all faults and starts the process if it is down.
   void recover() {
     pausedUntil = 0;
     stalledUntil = 0;
@@ -290,9 +291,9 @@ final class SimulatedMachine {
     start();
   }
 
-  // What its process does to it.
+  // Calls from the process.
 
-  /// A snapshot's content becomes the state, durably and at once.
+  /// Replaces the state with a snapshot's content, durably and atomically.
   void install(MemoryStore content, LogPosition position) {
     replaced = store;
     store = content;
@@ -310,7 +311,7 @@ final class SimulatedMachine {
     durableCommit = Math.max(durableCommit, index);
   }
 
-  /// Whether it will know after a crash that everything up to an index is committed.
+  /// Whether the member would still know after a crash that this index is committed.
   boolean remembers(long index) {
     return durableCommit >= index;
   }

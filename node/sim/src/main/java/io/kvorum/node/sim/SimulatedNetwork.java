@@ -80,12 +80,12 @@ final class SimulatedNetwork {
     schedule.in(duration, () -> cuts.remove(link));
   }
 
-  /// Whether a connection between the two can stand.
+  /// Whether both directions between the two members work.
   boolean connects(MemberId one, MemberId other) {
     return !cuts.contains(new Link(one, other)) && !cuts.contains(new Link(other, one));
   }
 
-  /// From now on everything arrives, soon and once.
+  /// Ends all network faults: from now on, each message arrives soon and once.
   void calm() {
     calm = true;
     cuts.clear();

@@ -55,15 +55,15 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   private static final LogPosition FOUNDED = new LogPosition(1, 1);
   private static final long CLUSTER_ID = 0xc1;
 
-  /// The tick of the fastest clock; a hundred is a true one.
+  /// The tick length of the fastest clock. An accurate clock has 100.
   static final int MIN_TICK_UNITS = 85;
 
   private static final int MAX_TICK_UNITS = 117;
 
-  /// How often the lessor is looked after, in ticks.
+  /// The interval between the lessor's ticks, in Raft ticks.
   private static final long LEASE_TICKS = 5;
 
-  /// How often the state's flushes are looked at, in ticks.
+  /// How often the flushed index is reported to the replica, in ticks.
   private static final int HOUSEKEEPING_TICKS = 5;
 
   private static final int MAX_FETCH_DELAY = 12 * Simulation.TICK;
@@ -80,7 +80,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   private final List<Consumer<Replica>> inputs = new ArrayList<>();
   private final TreeSet<MemberId> connected = new TreeSet<>();
 
-  /// Connected ones that could not be reached at the last look.
+  /// Connected members that were unreachable at the last check.
   private final TreeSet<MemberId> doubtful = new TreeSet<>();
 
   private final List<Fetch> serving = new ArrayList<>();
@@ -151,7 +151,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     return hardState;
   }
 
-  /// Reads who the members are.
+  /// Reads the cluster from the state machine.
   static Cluster cluster(KvStateMachine kv) {
     try (ReadView view = kv.view()) {
       return Cluster.read(
@@ -202,7 +202,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     }
   }
 
-  // What others see.
+  // Accessors.
 
   Status status() {
     return replica.status();
@@ -220,7 +220,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     return lessor;
   }
 
-  /// What this member's clock says.
+  /// The time on this member's clock.
   long nanos() {
     return world.schedule.now() * 100 / tickUnits * 1_000_000L;
   }
@@ -237,9 +237,10 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     return readsAlone;
   }
 
-  // The agreement stage.
+  // The Raft stage.
 
-  /// Happens in this process only, and not while the process is paused.
+  /// Schedules an action. It is delayed while the process is paused, and dropped if the process
+  /// dies.
   void later(long delay, Runnable action) {
     world.schedule.in(delay, () -> runIfAlive(action));
   }
@@ -256,7 +257,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     }
   }
 
-  /// Tells the replica something; all that waits is told in one run.
+  /// Queues an input for the replica. One run passes in all queued inputs.
   void post(Consumer<Replica> input) {
     inputs.add(input);
     if (!runScheduled) {
@@ -324,8 +325,8 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   /// The lessor asks whether this member still leads.
   private record LessorsOwn() implements Caller {}
 
-  /// A connection that comes is noticed at once, one that goes at the second look: what was under
-  /// way on it has arrived by then.
+  /// A new connection is noticed at once, and a lost one at the second check. Its messages in
+  /// flight have arrived by then.
   private void noteConnections() {
     for (SimulatedMachine other : world.machines()) {
       if (other == machine) {
@@ -402,7 +403,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
         && (content instanceof Message.Heartbeat || content instanceof Message.HeartbeatReply);
   }
 
-  /// A message as it is in a timeline.
+  /// Formats a message for the timeline.
   private record Shown(PeerMessage message) {
     @Override
     public String toString() {
@@ -467,7 +468,8 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     return serving.stream().anyMatch(fetch -> !fetch.ended && fetch.reader.equals(peer));
   }
 
-  /// The leader pins a copy of its state, which is read for a while; either may end meanwhile.
+  /// The leader pins a copy of its state, and the transfer takes a while. Either process may die
+  /// meanwhile.
   @Override
   public void fetch(SnapshotOffer offer) {
     SimulatedProcess source = world.life(offer.from());
@@ -563,7 +565,8 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     later(1, this::leaveOnceSpared);
   }
 
-  /// It goes on until the others know: they may count on its vote until then.
+  /// A removed member keeps running until the others know, because they may need its vote until
+  /// then.
   private void leaveOnceSpared() {
     if (world.canSpare(machine.id, applyStage)) {
       machine.leave();

@@ -26,7 +26,7 @@ final class SimulatedWatcher {
     this.world = world;
   }
 
-  /// Goes on at another member.
+  /// Switches to another member.
   void moveTo(SimulatedProcess life) {
     followed = life;
     catchUp(life.state().view());

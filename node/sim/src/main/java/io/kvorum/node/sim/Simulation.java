@@ -50,13 +50,13 @@ public final class Simulation {
   private boolean calm;
   private long lastBackgroundValue;
 
-  /// What one run has seen, to show that it saw something.
+  /// The statistics of one run, which show that it exercised the cluster.
   ///
   /// @param operations answered operations of clients, reads included
   /// @param delivered events that watchers saw
-  /// @param terms terms in which somebody led
-  /// @param undecided histories that took too long to be judged
-  /// @param renewals of leases, acknowledged
+  /// @param terms terms that had a leader
+  /// @param undecided histories that took too long to check
+  /// @param renewals acknowledged lease renewals
   /// @param expiries leases that ended because nobody renewed them
   public record Summary(
       int acknowledged,
@@ -82,9 +82,9 @@ public final class Simulation {
     }
   }
 
-  /// One run.
+  /// Runs one seed.
   ///
-  /// @throws Violated if anything that must not be was, after finding out how little it takes
+  /// @throws PropertyViolation if a property is violated; its plan is shrunk first
   public static Summary run(long seed, PlantedBug bug) {
     try {
       return run(SimulationPlan.of(seed), bug);
@@ -101,8 +101,7 @@ public final class Simulation {
         simulation.clients.ended(), undecided, simulation.schedule.now() / TICK, simulation.leases);
   }
 
-  /// Runs a scenario and judges what the clients heard; returns how many histories stayed
-  /// undecided.
+  /// Runs a scenario and checks the clients' histories. Returns how many were undecided.
   private int explain(Runnable scenario) {
     try {
       scenario.run();
@@ -112,16 +111,16 @@ public final class Simulation {
     }
   }
 
-  /// A cluster in which links flap all the time, but never so that a majority would miss more than
-  /// one heartbeat: nobody must unseat its leader.
+  /// Runs a cluster whose links flap constantly, but a majority never misses more than one
+  /// heartbeat. The leader must not be deposed.
   static void runFlapping(long seed) {
     var simulation =
         new Simulation(new SimulationPlan(seed, FaultProfile.fair(5), List.of()), PlantedBug.NONE);
     var _ = simulation.explain(simulation::flapAllTheTime);
   }
 
-  /// A cluster whose leader's process dies, so that everybody's connection to it breaks: another
-  /// must lead within so many ticks.
+  /// Kills the leader's process, which breaks all connections to it. A new leader must be elected
+  /// within `maxTicks`.
   static void runLeaderDeath(long seed, int members, int maxTicks) {
     var simulation =
         new Simulation(
@@ -129,7 +128,7 @@ public final class Simulation {
     var _ = simulation.explain(() -> simulation.killLeader(maxTicks));
   }
 
-  // The world.
+  // The cluster.
 
   private void found() {
     List<MemberRecord> founders = new ArrayList<>();
@@ -157,7 +156,7 @@ public final class Simulation {
         id,
         REQUEST_TICKS,
         ELECTION_TICKS,
-        // A flag, which members need not agree on.
+        // Members may differ in this flag.
         id.value() % 2 == 0,
         HEALTH_TICKS,
         plan.climate().smallLimits() ? 5 : 100,
@@ -176,7 +175,7 @@ public final class Simulation {
     return calm ? 2 : plan.climate().maxApplyDelay();
   }
 
-  /// Whether all bad luck is over.
+  /// Whether all faults have ended.
   boolean isCalm() {
     return calm;
   }
@@ -221,7 +220,7 @@ public final class Simulation {
     }
   }
 
-  /// Whether a majority of those who remain will always know that this member has left.
+  /// Whether a majority of the remaining voters durably knows of this member's removal.
   boolean canSpare(MemberId leaver, SimulatedApplyStage state) {
     Membership remaining = state.cluster().membership();
     long aware =
@@ -313,7 +312,7 @@ public final class Simulation {
     }
   }
 
-  // Clients beside those who are judged, and operators.
+  // Background clients and operators.
 
   private void propose(SimulatedProcess life, PlanStep.Background background) {
     long lease = 1L + background.number();
@@ -384,7 +383,7 @@ public final class Simulation {
     }
   }
 
-  // Bad luck.
+  // Faults.
 
   private void crash(SimulatedMachine machine, boolean powerLoss, int downFor) {
     if (machine.life() == null) {
@@ -402,7 +401,7 @@ public final class Simulation {
     }
   }
 
-  /// Separates some from the others, in both directions or in one.
+  /// Partitions some members from the others, in both directions or in one.
   private void separate(PlanStep.Partition partition) {
     timeline.add("network", "is cut", partition);
     for (SimulatedMachine inside : machines) {
@@ -442,7 +441,7 @@ public final class Simulation {
     machines.forEach(SimulatedMachine::recover);
   }
 
-  // Scenarios of their own.
+  // Special scenarios.
 
   private SimulatedProcess electFirst() {
     found();
@@ -481,7 +480,7 @@ public final class Simulation {
   private void killLeader(int maxTicks) {
     SimulatedProcess dead = electFirst();
     dead.machine.kill(Integer.MAX_VALUE);
-    // A connection delivers before it breaks.
+    // Messages in flight arrive before the connection breaks.
     schedule.runUntil(schedule.now() + plan.climate().maxDelay());
     lives().forEach(life -> life.disconnected(dead.machine.id));
     pass(maxTicks);
@@ -489,7 +488,7 @@ public final class Simulation {
         lives().stream().anyMatch(SimulatedProcess::isLeader), "a dead leader is replaced soon");
   }
 
-  /// Who is what at the moment, a line for each.
+  /// The current status of each member, one per line.
   private String statuses() {
     StringBuilder text = new StringBuilder();
     for (SimulatedMachine machine : machines) {

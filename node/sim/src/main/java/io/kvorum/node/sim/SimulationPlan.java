@@ -7,7 +7,7 @@ import java.util.random.RandomGenerator;
 
 /// All steps of one run. The seed and the plan determine the run completely.
 record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
-  /// Enough for contention on each, and for histories that are quick to judge.
+  /// Few enough for contention on each key, and enough to keep each history quick to check.
   static final int KEYS = 3;
 
   static final int WATCHERS = 2;
@@ -23,7 +23,7 @@ record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
     return random.nextBoolean() ? plan.withLeases(random) : plan;
   }
 
-  /// The plan of a seed in which nobody holds a lease that is judged.
+  /// The seed's plan without the checked leases.
   static SimulationPlan withoutLeases(long seed) {
     RandomGenerator random = new Randomness(seed).stream(Randomness.Purpose.PLAN, 0);
     FaultProfile climate = FaultProfile.draw(random);
@@ -55,7 +55,7 @@ record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
     return new SimulationPlan(seed, climate, merged);
   }
 
-  /// At most one, and only where the others can go on without that member.
+  /// Adds at most one bit flip, and only if the cluster keeps its quorum without that member.
   private static void maybeAddBitFlip(
       List<PlanStep> steps, FaultProfile climate, RandomGenerator random) {
     if (climate.members() >= 3 && random.nextInt(3) == 0) {

@@ -12,7 +12,7 @@ final class Soak {
   /// Seconds between two lines of progress.
   private static final int PROGRESS_SECONDS = 5;
 
-  /// A flaw that breaks every other run is known well enough by then.
+  /// A soak stops after this many violations. More would only repeat a frequent bug.
   private static final int MAX_VIOLATIONS = 5;
 
   private static final double TICKS_PER_SECOND = 10;
@@ -29,10 +29,10 @@ final class Soak {
   private long undecided;
   private double toldAt;
 
-  /// What ends a soak.
+  /// The limits of a soak.
   ///
-  /// @param seeds how many runs at most
-  /// @param seconds how long at most
+  /// @param seeds the maximum number of runs
+  /// @param seconds the maximum duration
   record Limits(long seeds, long seconds) {}
 
   Soak(PlantedBug bug, LongSupplier nanoTime, PrintStream out) {

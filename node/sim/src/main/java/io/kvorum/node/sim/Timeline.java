@@ -2,7 +2,7 @@ package io.kvorum.node.sim;
 
 import java.util.ArrayDeque;
 
-/// The latest events of a run, rendered only when one wants to read them.
+/// The latest events of a run, rendered only on demand.
 final class Timeline {
   private static final int KEPT_EVENTS = 2_000;
 
@@ -19,7 +19,7 @@ final class Timeline {
     add(subject, what, "", detail);
   }
 
-  /// Nothing is made text of before somebody wants to read it.
+  /// Stores the objects. They are converted to text only in `render`.
   void add(Object subject, String what, Object whom, Object detail) {
     if (events.size() == KEPT_EVENTS) {
       events.remove();

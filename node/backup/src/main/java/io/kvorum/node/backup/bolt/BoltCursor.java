@@ -8,10 +8,10 @@ import java.util.Arrays;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/// A walk over one bucket's tree, from its first leaf to its last.
+/// Iterates over one bucket's tree, from the first leaf to the last.
 final class BoltCursor implements BoltEntries {
 
-  /// Two children a page make more pages than any disk holds.
+  /// Even with two children per page, a deeper tree would not fit on any disk.
   private static final int MAX_DEPTH = 64;
 
   /// A page, and which of its elements is next.
@@ -46,7 +46,7 @@ final class BoltCursor implements BoltEntries {
   private byte[] value = new byte[0];
   private boolean isBucket;
 
-  /// @param ofBuckets whether the entries are buckets, as in the directory and nowhere else
+  /// @param ofBuckets whether the entries are buckets, which is true only for the root bucket
   BoltCursor(BoltFile file, byte[] root, boolean ofBuckets) {
     this.file = file;
     this.ofBuckets = ofBuckets;
@@ -69,7 +69,7 @@ final class BoltCursor implements BoltEntries {
     return false;
   }
 
-  /// A page without elements below another one would let a damaged tree go on forever.
+  /// Refuses empty child pages, which could make the scan of a damaged tree endless.
   private void descend(Place place) {
     int element = HEADER_BYTES + place.next++ * ELEMENT_BYTES;
     var child = new Place(file.page(BoltFormat.getLong(place.page, element + 8)));

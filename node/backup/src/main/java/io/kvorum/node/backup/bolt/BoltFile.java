@@ -19,18 +19,18 @@ public final class BoltFile {
   private static final int MIN_PAGE_BYTES = 1_024;
   private static final int MAX_PAGE_BYTES = 65_536;
 
-  /// A page goes on for as long as its longest value; no store holds longer ones than this.
+  /// The limit for a page with its overflow pages. No store holds a longer value.
   private static final long MAX_RUN_BYTES = 512L << 20;
 
   /// The bytes of a file.
   public interface Source {
     long sizeBytes();
 
-    /// Fills the array with what stands from the offset on.
+    /// Fills the array with the bytes from the offset on.
     void read(long offset, byte[] into);
   }
 
-  /// What the newest of the two meta pages says.
+  /// The content of a meta page.
   private record Meta(int pageBytes, long root, long pages, long transaction) {}
 
   private final Source source;
@@ -56,8 +56,8 @@ public final class BoltFile {
     return file;
   }
 
-  /// The page size is in the first meta page; when that is damaged, the second one is looked for
-  /// behind a page of each possible size.
+  /// The first meta page holds the page size. If it is damaged, the second one is searched for at
+  /// each possible page size.
   private static Meta newest(Source source) {
     List<Meta> found = new ArrayList<>();
     Meta first = meta(source, 0);
@@ -131,7 +131,7 @@ public final class BoltFile {
     return new BoltCursor(this, page, false);
   }
 
-  /// Reads a page with all that it goes on for.
+  /// Reads a page with its overflow pages.
   byte[] page(long id) {
     long offset = id * meta.pageBytes;
     if (id < 2 || id >= meta.pages) {

@@ -7,7 +7,7 @@ import java.nio.ByteOrder;
 /// How the pages of a file are laid out; numbers are little-endian.
 ///
 /// ```
-/// page:     id (8) | flags (2) | number of elements (2) | pages it goes on for (4) | elements
+/// page:     id (8) | flags (2) | number of elements (2) | overflow pages (4) | elements
 /// leaf:     per element: flags (4) | offset of the key from here (4) | key length (4) | value length (4)
 /// branch:   per element: offset of the key from here (4) | key length (4) | page id (8)
 /// meta:     magic (4) | version (4) | page size (4) | flags (4) | root page (8) | sequence (8)
@@ -15,7 +15,7 @@ import java.nio.ByteOrder;
 /// bucket:   root page (8), 0: the page follows | sequence (8)
 /// ```
 ///
-/// Keys and values stand behind the elements, in the same order.
+/// Keys and values follow the elements, in the same order.
 final class BoltFormat {
 
   static final int PAGE_BYTES = 4_096;
@@ -47,7 +47,7 @@ final class BoltFormat {
 
   private BoltFormat() {}
 
-  /// The pages that so many bytes take.
+  /// The number of pages needed for this many bytes.
   static int pages(long bytes) {
     return Math.toIntExact(Math.ceilDiv(bytes, (long) PAGE_BYTES));
   }

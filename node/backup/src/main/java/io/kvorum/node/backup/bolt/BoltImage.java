@@ -28,13 +28,13 @@ public final class BoltImage {
   private static final int DIRECTORY_PAGE = 2;
   private static final int FIRST_BUCKET_PAGE = 3;
 
-  /// Such a count of a free list says that the true one stands before the first id.
+  /// In a free list's header, this count means that the real count precedes the first id.
   private static final int MANY = 0xFFFF;
 
-  /// Takes the file's bytes piece by piece. The array is the sink's from then on.
+  /// Receives the file's bytes piece by piece, and takes ownership of each array.
   @FunctionalInterface
   public interface Sink {
-    /// Takes the next piece: so many bytes from the array's start.
+    /// Receives the next piece: the first `length` bytes of the array.
     void accept(byte[] bytes, int length);
   }
 
@@ -49,7 +49,7 @@ public final class BoltImage {
     freeListPages = BoltFormat.pages(HEADER_BYTES + (1 + maxFree) * Long.BYTES);
   }
 
-  /// Gives each bucket its place.
+  /// Assigns pages to the buckets.
   ///
   /// @param buckets sorted by name
   public static BoltImage layOut(List<BoltBucket> buckets) {
@@ -74,9 +74,9 @@ public final class BoltImage {
     return pages() * BoltFormat.PAGE_BYTES;
   }
 
-  /// Walks over the rows of all buckets.
+  /// Writes the file in one pass over the rows of all buckets.
   ///
-  /// @throws IllegalStateException if they are not what the totals say
+  /// @throws IllegalStateException if the rows do not match the totals
   public void writeTo(Sink sink) {
     var out = new PageWriter(sink);
     out.write(meta(0));

@@ -1,7 +1,7 @@
 package io.kvorum.node.backup.bolt;
 
-/// A walk over what a bucket is to hold, in ascending order of the keys' unsigned bytes. Each row
-/// puts itself into the page that it becomes part of.
+/// Iterates over the rows to write into a bucket, in ascending order of the keys' unsigned bytes.
+/// Each row is copied directly into its page.
 public interface BoltRows extends AutoCloseable {
 
   /// Moves to the next row; false when there is none.
@@ -11,10 +11,10 @@ public interface BoltRows extends AutoCloseable {
 
   int valueBytes();
 
-  /// Writes the key's bytes from a place of the array on.
+  /// Writes the key into the array at offset `at`.
   void writeKey(byte[] into, int at);
 
-  /// Writes the value's bytes from a place of the array on.
+  /// Writes the value into the array at offset `at`.
   void writeValue(byte[] into, int at);
 
   @Override

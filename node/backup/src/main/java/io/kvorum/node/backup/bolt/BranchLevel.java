@@ -1,12 +1,12 @@
 package io.kvorum.node.backup.bolt;
 
-/// The branch pages above one level of a tree. Each has at least two children, as the level has,
-/// and all are of one length.
+/// The branch pages above one level of a tree. The level and each branch have at least two
+/// children, and all branches have the same length.
 record BranchLevel(PageList children, long firstChild, TreeSize size) {
 
-  /// Writes them.
+  /// Writes the branch pages.
   ///
-  /// @return the level that they are
+  /// @return the new level
   PageList writeTo(PageWriter out) {
     var level = new PageList();
     for (int from = 0; from < children.size(); from = end(from)) {
@@ -16,8 +16,8 @@ record BranchLevel(PageList children, long firstChild, TreeSize size) {
     return level;
   }
 
-  /// Where the children of the page end whose first child is given: one fewer when a single one
-  /// would be left for the next page.
+  /// The end of the children of the page that starts at `from`. The page takes one child fewer if
+  /// the next page would otherwise get only one.
   private int end(int from) {
     int end = Math.min(from + size.fanout(), children.size());
     return children.size() - end == 1 ? end - 1 : end;

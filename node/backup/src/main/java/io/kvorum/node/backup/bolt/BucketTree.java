@@ -2,11 +2,11 @@ package io.kvorum.node.backup.bolt;
 
 import java.util.Arrays;
 
-/// The tree of one bucket in its place, behind the pages before it: leaves first, then each level
-/// of branches. The root's place must be known before anything is written, so it is the last one
-/// that the tree may take, and pages before it can be left over.
+/// One bucket's tree in the file: leaves first, then each level of branches. The root's position
+/// must be known before anything is written, so the root takes the last reserved pages. Pages
+/// before it may stay unused.
 ///
-/// @param firstPage where it begins
+/// @param firstPage the tree's first page
 record BucketTree(BoltBucket bucket, TreeSize size, long firstPage) {
 
   /// Pages that nothing refers to.
@@ -24,9 +24,9 @@ record BucketTree(BoltBucket bucket, TreeSize size, long firstPage) {
     return firstPage + size.maxPages();
   }
 
-  /// Writes all of it.
+  /// Writes the tree and returns its unused pages.
   ///
-  /// @throws IllegalStateException if the bucket holds something else than its totals say
+  /// @throws IllegalStateException if the bucket's rows do not match its totals
   FreePages writeTo(PageWriter out) {
     require(out.next() == firstPage, "begins elsewhere");
     PageList level = writeLeaves(out);

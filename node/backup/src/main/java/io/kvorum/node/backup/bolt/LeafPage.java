@@ -17,11 +17,11 @@ final class LeafPage {
   private int[] valueBytes = new int[INITIAL_ROWS];
   private int rows;
 
-  /// Where the newest key begins.
+  /// The offset of the last key in `data`.
   private int lastKey;
 
-  /// @param elementFlags what the elements are: `IS_BUCKET`, or 0
-  /// @param expectedBytes about as long as it gets
+  /// @param elementFlags `IS_BUCKET`, or 0
+  /// @param expectedBytes the approximate final size
   LeafPage(int elementFlags, int expectedBytes) {
     this.elementFlags = elementFlags;
     data = new byte[expectedBytes + BoltFormat.PAGE_BYTES];
@@ -40,8 +40,7 @@ final class LeafPage {
     return (long) rows * BoltFormat.ELEMENT_BYTES + used;
   }
 
-  /// Adds the row that the walk is on. Its key is above that of the row before; so it is told
-  /// whether the caller's rows ascend.
+  /// Adds the current row. Returns false if its key is not above the previous one.
   boolean maybeAdd(BoltRows row) {
     int keyLength = row.keyBytes();
     int valueLength = row.valueBytes();
@@ -67,7 +66,7 @@ final class LeafPage {
     return true;
   }
 
-  /// Also the rest of the last page is to have room.
+  /// Also reserves room for the padding of the last page.
   private void reserve(int bytes) {
     int needed = Math.addExact(used, Math.addExact(bytes, BoltFormat.PAGE_BYTES));
     if (needed > data.length) {
@@ -89,7 +88,7 @@ final class LeafPage {
     return BoltFormat.pages(BoltFormat.HEADER_BYTES + bytes());
   }
 
-  /// Hands the page over; nothing may be added any more.
+  /// Writes the page. No rows may be added afterwards.
   void writeTo(PageWriter out) {
     int table = BoltFormat.HEADER_BYTES + rows * BoltFormat.ELEMENT_BYTES;
     var head = new byte[table];

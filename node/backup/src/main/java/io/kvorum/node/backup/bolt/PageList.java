@@ -14,7 +14,7 @@ final class PageList {
   private int size;
   private int pages;
 
-  /// Adds a page behind the others; it goes on for so many pages.
+  /// Appends a page that spans `pageCount` pages, including overflow.
   void add(byte[] firstKey, int pageCount) {
     if (size == starts.length) {
       keyEnds = Arrays.copyOf(keyEnds, 2 * size);
@@ -41,7 +41,7 @@ final class PageList {
     return pages;
   }
 
-  /// Where a page begins, counted from where its level does.
+  /// A page's offset in pages from the start of its level.
   int start(int index) {
     return starts[index];
   }
@@ -54,7 +54,7 @@ final class PageList {
     return keyEnds[index] - keyStart(index);
   }
 
-  /// What it takes of memory.
+  /// The memory that the list uses.
   long heldBytes() {
     return keys.length + (long) Integer.BYTES * (keyEnds.length + starts.length);
   }

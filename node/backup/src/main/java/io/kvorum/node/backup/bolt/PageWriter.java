@@ -1,6 +1,6 @@
 package io.kvorum.node.backup.bolt;
 
-/// Hands a file's pages to a sink, front to back, and knows which one comes next.
+/// Writes a file's pages to a sink in order, and tracks the next page id.
 final class PageWriter {
 
   private static final int MAX_EMPTY_PAGES = 16;
@@ -23,8 +23,7 @@ final class PageWriter {
     next += pages.length / BoltFormat.PAGE_BYTES;
   }
 
-  /// Writes so many pages, which begin with the head and go on with as much of the rest as they
-  /// take.
+  /// Writes this many pages: `head`, then as much of `rest` as fills them.
   void write(int pages, byte[] head, byte[] rest) {
     sink.accept(head, head.length);
     sink.accept(rest, Math.toIntExact((long) pages * BoltFormat.PAGE_BYTES - head.length));

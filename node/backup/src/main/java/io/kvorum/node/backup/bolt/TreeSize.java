@@ -4,30 +4,30 @@ import static io.kvorum.node.backup.bolt.BoltFormat.ELEMENT_BYTES;
 import static io.kvorum.node.backup.bolt.BoltFormat.HEADER_BYTES;
 import static io.kvorum.node.backup.bolt.BoltFormat.PAGE_BYTES;
 
-/// How many pages a bucket's tree may take, known from its totals alone, whatever the order of its
-/// rows: a leaf is filled up to a size and then rounded up to whole pages, so that only the number
-/// of leaves, and with it that of roundings, is uncertain.
+/// The maximum number of pages in a bucket's tree, computed from its totals alone, for any order of
+/// rows. A leaf is filled to a fixed size and rounded up to whole pages, so only the number of
+/// leaves and their padding are uncertain.
 ///
-/// Long leaves make that uncertainty small: at most a page in every 64.
+/// Long leaves keep the uncertainty small: at most one page in 64.
 record TreeSize(BoltTotals totals) {
 
-  /// A leaf takes no more rows once it has so many bytes of them.
+  /// A leaf takes no more rows once it has this many bytes of them.
   static final int LEAF_BYTES = 256 << 10;
 
-  /// With fewer there may be a page with a single child.
+  /// A lower fanout could leave a page with a single child.
   private static final int MIN_FANOUT = 3;
 
   private long bytes() {
     return totals.rows() * ELEMENT_BYTES + totals.bytes();
   }
 
-  /// Whether the tree is a single leaf. Where it is not, all rows but the last are more than a leaf
-  /// takes, so there are two or more.
+  /// Whether the tree is a single leaf. If not, the rows before the last one already fill a leaf,
+  /// so there are at least two.
   boolean isOneLeaf() {
     return bytes() <= LEAF_BYTES + ELEMENT_BYTES + totals.longestRow();
   }
 
-  /// The most leaves: all but the last are full.
+  /// The maximum number of leaves. All but the last are full.
   private long maxLeaves() {
     return isOneLeaf() ? 1 : bytes() / LEAF_BYTES + 1;
   }
@@ -38,12 +38,12 @@ record TreeSize(BoltTotals totals) {
         MIN_FANOUT, (PAGE_BYTES - HEADER_BYTES) / (ELEMENT_BYTES + totals.longestKey()));
   }
 
-  /// The pages of a branch.
+  /// The length of one branch, in pages.
   int branchPages() {
     return BoltFormat.pages(HEADER_BYTES + (long) fanout() * (ELEMENT_BYTES + totals.longestKey()));
   }
 
-  /// The most pages of the tree.
+  /// The maximum number of pages in the tree.
   long maxPages() {
     long leaves = maxLeaves();
     if (leaves == 1) {
@@ -58,7 +58,7 @@ record TreeSize(BoltTotals totals) {
     return (bytes() + leaves * rounding) / PAGE_BYTES + branches * branchPages();
   }
 
-  /// The most pages that are left over once it is written.
+  /// The maximum number of pages that stay unused.
   long maxFree() {
     long least = Math.ceilDiv(HEADER_BYTES + bytes(), (long) PAGE_BYTES);
     return isOneLeaf() ? 0 : maxPages() - least - branchPages();

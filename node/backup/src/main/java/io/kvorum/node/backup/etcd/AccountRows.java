@@ -42,7 +42,7 @@ final class AccountRows {
     return value.build().toByteArray();
   }
 
-  /// @param authRevision that of the backup
+  /// @param authRevision the backup's auth revision
   static User user(byte[] value, long authRevision) {
     try {
       var user = io.kvorum.node.proto.auth.User.parseFrom(value);

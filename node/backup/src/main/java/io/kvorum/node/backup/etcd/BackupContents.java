@@ -24,15 +24,15 @@ public final class BackupContents {
     this.file = file;
   }
 
-  /// Fails if the database is not one of etcd.
+  /// Fails if the file is not an etcd database.
   public void requireKeys() {
     if (!file.buckets().contains(EtcdBuckets.KEY)) {
       throw new DamagedBackupException("the file has no key bucket: it is not an etcd snapshot");
     }
   }
 
-  /// Reads every row, so that damage shows. The hash covers the buckets' names and all they hold,
-  /// in order; the keys counted are those of all buckets, as etcdctl does.
+  /// Reads every row, which reveals any damage. The hash covers the names and contents of all
+  /// buckets, in order. As in etcdctl, the key count includes all buckets.
   public Summary summary() {
     var hash = new CRC32C();
     long keys = 0;
@@ -55,7 +55,7 @@ public final class BackupContents {
 
   /// Adds the changes.
   ///
-  /// @return the highest revision that only an empty row holds, see [ChangeRows]
+  /// @return the highest revision of an empty placeholder row, see [ChangeRows]
   public long addChanges(HistoryImport target) {
     long skippedTo = 1;
     try (BoltEntries rows = file.entries(EtcdBuckets.KEY)) {

@@ -15,7 +15,7 @@ import java.util.HexFormat;
 /// directory has no hash.
 public final class BackupFile implements BoltFile.Source, AutoCloseable {
 
-  /// A database is a multiple of this, so a remainder of 32 is a hash.
+  /// A database's size is a multiple of this, so a remainder of 32 bytes is the hash.
   private static final int UNIT_BYTES = 512;
 
   public static final int HASH_BYTES = 32;

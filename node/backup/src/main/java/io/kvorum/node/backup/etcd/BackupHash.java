@@ -23,7 +23,7 @@ public final class BackupHash {
   private final long compactRevision;
   private final long newest;
 
-  /// A place in history.
+  /// A position in history.
   private record Revision(long main, long sub) {
 
     static Revision of(byte[] entry) {
@@ -73,7 +73,7 @@ public final class BackupHash {
     return hash.getValue();
   }
 
-  /// The keys at a revision, each with the place of its version.
+  /// The keys that exist at a revision, each with the position of its version.
   private Map<ByteString, Revision> visible(long revision) {
     var visible = new HashMap<ByteString, Revision>();
     try (BoltEntries entries = file.entries(EtcdBuckets.KEY)) {
@@ -114,7 +114,7 @@ public final class BackupHash {
     return newest;
   }
 
-  /// -1 before the first compaction, as members say it.
+  /// Returns -1 before the first compaction, as members do.
   private static long readCompactRevision(BoltFile file) {
     long found = -1;
     try (BoltEntries entries = file.entries(EtcdBuckets.META)) {

@@ -6,8 +6,8 @@ import io.kvorum.node.core.kv.read.ChangeSizes;
 import io.kvorum.node.core.kv.read.HistoryWalk;
 import io.kvorum.node.core.kv.read.ReadView;
 
-/// The changes in the order of history. When the current revision is above them all (revisions were
-/// skipped by a restore), an empty row holds its place, as with etcd's own tools.
+/// The changes in history order. If the current revision is above all of them, because a restore
+/// skipped revisions, an empty row records it. etcd's own tools do the same.
 final class ChangeRows implements BoltRows {
 
   private final HistoryWalk walk;
@@ -20,7 +20,7 @@ final class ChangeRows implements BoltRows {
     current = view.revision();
   }
 
-  /// How much they are.
+  /// Counts the rows and their bytes.
   static BoltTotals totals(ReadView view) {
     long rows = 0;
     long bytes = 0;

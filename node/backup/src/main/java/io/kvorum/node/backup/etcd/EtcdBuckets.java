@@ -40,7 +40,7 @@ public record EtcdBuckets(
   static final byte[] ON = {1};
   private static final byte[] OFF = {0};
 
-  /// All of them, sorted by name.
+  /// Returns all buckets, sorted by name.
   public List<BoltBucket> all() {
     return List.of(
         bucket("alarm", alarms()),
@@ -63,7 +63,7 @@ public record EtcdBuckets(
     return new TreeMap<>(Arrays::compareUnsigned);
   }
 
-  /// Without those about a single corrupt member: to etcd they would mean that nobody may write.
+  /// Omits CORRUPT_MEMBER alarms, because etcd would refuse all writes for them.
   private Map<byte[], byte[]> alarms() {
     Map<byte[], byte[]> rows = rows();
     for (Alarm alarm : view.alarms()) {

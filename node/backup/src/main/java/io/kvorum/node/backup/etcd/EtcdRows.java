@@ -20,7 +20,7 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/// How etcd writes what it stores.
+/// etcd's row formats.
 ///
 /// | what | key | value |
 /// |---|---|---|
@@ -62,7 +62,7 @@ final class EtcdRows {
     return revision;
   }
 
-  /// The main revision of the key of a change, or of a compact revision.
+  /// Reads the main revision from a change's key or from a compact revision.
   static long main(byte[] revision) {
     if ((revision.length != REVISION_BYTES && !isDeletion(revision)) || revision[8] != '_') {
       throw new DamagedBackupException("a revision of %d bytes".formatted(revision.length));
@@ -108,7 +108,7 @@ final class EtcdRows {
         + fieldBytes(change.lease());
   }
 
-  /// A tag of one byte and a varint, if it is not zero.
+  /// The size of a field: a one-byte tag and a varint, or nothing for zero.
   private static int fieldBytes(long number) {
     return number == 0 ? 0 : 1 + CodedOutputStream.computeUInt64SizeNoTag(number);
   }
@@ -131,7 +131,7 @@ final class EtcdRows {
 
   /// Writes a field unless it is zero.
   ///
-  /// @return where the next one begins
+  /// @return the offset after the field
   private static int field(byte tag, long number, byte[] into, int at) {
     if (number == 0) {
       return at;

@@ -77,7 +77,7 @@ public final class MemoryLog implements LogView {
   private Content written;
   private Content synced;
 
-  /// A log that begins after this position.
+  /// Creates a log that begins after `base`.
   public MemoryLog(LogPosition base) {
     written = new Content(base);
     synced = new Content(base);
@@ -95,8 +95,7 @@ public final class MemoryLog implements LogView {
     }
   }
 
-  /// Loses all writes that were not synced, but for the first few, which had reached the disk by
-  /// chance.
+  /// Drops the unsynced writes, except for the first `surviving`, which reached the disk by chance.
   public void crash(int surviving) {
     for (int i = 0; i < surviving; i++) {
       synced.write(unsynced.remove());
@@ -105,7 +104,7 @@ public final class MemoryLog implements LogView {
     written = new Content(synced);
   }
 
-  /// Restarts after this position, durably; the hard state stays.
+  /// Durably restarts the log after this position. The hard state is kept.
   public void restart(LogPosition position) {
     Invariant.check(unsynced.isEmpty(), "no write is under way");
     written.restart(position);
@@ -120,7 +119,7 @@ public final class MemoryLog implements LogView {
     synced.compactTo(index);
   }
 
-  /// As a restart would find it.
+  /// The hard state that a restart would find.
   public HardState hardState() {
     return synced.hardState;
   }

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 /// since the last flush.
 public final class MemoryStore implements KvStore {
 
-  /// So many contents that were not asked to be flushed are kept for a crash to choose from.
+  /// How many unflushed states are kept for a crash to choose from.
   private static final int MAX_CONTENTS = 64;
 
-  /// The content after one batch; spaces that nothing was written to are missing.
+  /// The state after one batch. Spaces that were never written are absent.
   private record Content(Map<Space, SortedTree<byte[]>> spaces, long bytes) {
 
     static final Content EMPTY = new Content(new EnumMap<>(Space.class), 0);
@@ -28,7 +28,7 @@ public final class MemoryStore implements KvStore {
     }
   }
 
-  /// The contents that a crash may leave: what is flushed first, what is present last.
+  /// The states that a crash may leave. The first is flushed; the last is current.
   private final List<Content> contents = new ArrayList<>();
 
   private boolean closed;
@@ -41,17 +41,17 @@ public final class MemoryStore implements KvStore {
     contents.add(content);
   }
 
-  /// What a machine finds after losing power now: the flushed content.
+  /// Returns the store after a power loss: only the flushed content.
   public MemoryStore crash() {
     return new MemoryStore(contents.getFirst());
   }
 
-  /// As `crash`, when the store has happened to flush some of the later batches by itself.
+  /// Like `crash()`, but some later batches may also have reached the disk.
   public MemoryStore crash(RandomGenerator random) {
     return new MemoryStore(contents.get(random.nextInt(contents.size())));
   }
 
-  /// A copy of the present content, durable by itself: what a snapshot for another member holds.
+  /// Returns a durable copy of the current content, as a snapshot for another member.
   public synchronized MemoryStore checkpoint() {
     return new MemoryStore(contents.getLast());
   }
@@ -152,8 +152,7 @@ public final class MemoryStore implements KvStore {
     }
   }
 
-  /// One content, read by whoever holds it. Nothing needs to be released, but use after the last
-  /// `close` is still an error, as it would be in a real store.
+  /// A reference-counted reader of one state. Use after the last `close` fails, as in a real store.
   private static final class Reading implements Snapshot {
 
     private final Content content;

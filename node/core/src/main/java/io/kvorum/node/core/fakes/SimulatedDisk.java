@@ -25,10 +25,10 @@ public final class SimulatedDisk implements SegmentFiles {
 
   private static final long NEVER = Long.MAX_VALUE;
 
-  /// Versions of a sector that are remembered between two syncs; more tell nothing new.
+  /// How many versions of a sector are kept between two syncs. More would test nothing new.
   private static final int MAX_VERSIONS = 8;
 
-  /// The power has gone during an operation; the process that used the disk has ended.
+  /// The power failed during an operation, so the process that used the disk is dead.
   public static final class PowerLost extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -50,10 +50,10 @@ public final class SimulatedDisk implements SegmentFiles {
     this.random = random;
   }
 
-  /// A change of the folder that may or may not survive.
+  /// A directory change that may or may not survive.
   private record FolderChange(@Nullable String from, @Nullable String to, Inode inode) {
 
-    /// Applies it as far as the changes before it have survived.
+    /// Applies the change, unless an earlier change that it depends on was lost.
     void applyTo(Map<String, Inode> folder) {
       if (from != null && !folder.remove(from, inode)) {
         return;
@@ -102,7 +102,7 @@ public final class SimulatedDisk implements SegmentFiles {
       unsyncedSizes.clear();
     }
 
-    /// Decides what of the unsynced writes has survived.
+    /// Decides which unsynced writes survive.
     void losePower(RandomGenerator random, double survival) {
       int size = durable.length;
       for (int unsynced : unsyncedSizes) {
@@ -124,7 +124,7 @@ public final class SimulatedDisk implements SegmentFiles {
     }
   }
 
-  /// The power goes and comes back. Everything unsynced is decided.
+  /// Simulates a power loss. Each unsynced change survives or is lost at random.
   public void powerLoss() {
     restartProcess();
     double[] survivals = {0, 0.1, 0.5, 0.9, 1};
@@ -146,7 +146,7 @@ public final class SimulatedDisk implements SegmentFiles {
     names.values().forEach(inode -> inode.losePower(random, survival));
   }
 
-  /// The process ends, but not the system: nothing is lost, nothing more is durable.
+  /// Kills the process but not the machine. Unsynced writes are neither lost nor made durable.
   public void kill() {
     restartProcess();
   }
@@ -157,18 +157,17 @@ public final class SimulatedDisk implements SegmentFiles {
     operationsUntilFailure = NEVER;
   }
 
-  /// The power goes during the operation that follows this many others that change or sync
-  /// something.
+  /// Lets this many writes or syncs succeed, then loses power during the next one.
   public void losePowerAfter(int operations) {
     operationsUntilPowerLoss = operations;
   }
 
-  /// The operation that follows this many others fails; those behind it succeed, as on a real disk.
+  /// Lets this many operations succeed, then fails one. Later ones succeed, as on a real disk.
   public void failAfter(int operations) {
     operationsUntilFailure = operations;
   }
 
-  /// How much all files together may hold.
+  /// Limits the total size of all files.
   public void limitCapacity(long bytes) {
     capacityBytes = bytes;
   }
@@ -177,19 +176,18 @@ public final class SimulatedDisk implements SegmentFiles {
     capacityBytes = NEVER;
   }
 
-  /// What the file holds.
   public byte[] content(String name) {
     return inode(name).content.clone();
   }
 
-  /// Alters bytes of a file behind its owner's back, durably.
+  /// Durably overwrites bytes of a file without its owner's knowledge.
   public void corrupt(String name, int offset, byte[] bytes) {
     Inode inode = inode(name);
     System.arraycopy(bytes, 0, inode.content, offset, bytes.length);
     inode.sync();
   }
 
-  /// Removes a file behind its owner's back, durably.
+  /// Durably removes a file without its owner's knowledge.
   public void lose(String name) {
     names.remove(name);
     durableNames.remove(name);

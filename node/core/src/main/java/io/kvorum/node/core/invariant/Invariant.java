@@ -21,7 +21,7 @@ public final class Invariant {
     }
   }
 
-  /// Both numbers are in the message: they are what one wants to know first.
+  /// Includes both numbers in the failure message.
   public static void check(boolean condition, String message, long first, long second) {
     if (!condition) {
       throw new Violation(message + ": " + first + ", " + second);

@@ -12,7 +12,7 @@ public final class JsonText {
     return texts.stream().map(JsonText::quote).collect(Collectors.joining(",", "[", "]"));
   }
 
-  /// A string, with what could be read as HTML escaped.
+  /// Quotes a string, and also escapes the characters that are special in HTML.
   public static String quote(String string) {
     var quoted = new StringBuilder(string.length() + 2).append('"');
     for (int i = 0; i < string.length(); i++) {

@@ -12,7 +12,7 @@ public final class LeaseClock {
   private final long ttlSeconds;
   private long remainingSeconds;
 
-  /// Notes of its rest that are on the way through the log, or got lost there.
+  /// The number of checkpoints that were proposed but not applied. Some may be lost.
   private int notesUnderWay;
 
   private long deadlineNanos;
@@ -22,17 +22,18 @@ public final class LeaseClock {
 
   private enum State {
     RUNNING,
-    /// Its time is over, and its end is on the way through the log.
+    /// The deadline has passed, and the revocation is pending.
     EXPIRED,
     REVOKED
   }
 
-  /// What a renewal came to.
+  /// The result of a renewal.
   enum Renewal {
     RENEWED,
-    /// The same, but the log says that less is left, or will: a leader to come must not believe it.
+    /// Renewed, but an applied or pending checkpoint records less time. A future leader must not
+    /// use that checkpoint.
     RENEWED_AGAINST_NOTE,
-    /// It has expired; it is gone as soon as the log says so.
+    /// The lease has expired, and its revocation is not applied yet.
     EXPIRED,
     GONE
   }
@@ -51,26 +52,26 @@ public final class LeaseClock {
     return ttlSeconds;
   }
 
-  /// Begins to note what is left: whole seconds, more than 0, which would mean all.
+  /// Starts a checkpoint and returns the remaining seconds. The result is at least 1, because 0
+  /// means the full TTL.
   synchronized long note(long nowNanos) {
     notesUnderWay++;
     return Math.max(1, Math.ceilDiv(deadlineNanos - nowNanos, LeaseSettings.NANOS_PER_SECOND));
   }
 
-  /// A checkpoint in the log says so much; 0 for all.
+  /// Records an applied checkpoint; 0 means the full TTL.
   synchronized void checkpointed(long seconds) {
     remainingSeconds = seconds;
     boolean isNote = seconds > 0;
     notesUnderWay = Math.max(0, notesUnderWay - (isNote ? 1 : 0));
   }
 
-  /// What a new leader starts with: the rest that was noted, or all of it.
+  /// The time that a new leader starts with: the last checkpoint, or else the full TTL.
   synchronized long effectiveSeconds() {
     return remainingSeconds > 0 ? remainingSeconds : ttlSeconds;
   }
 
-  /// Starts it in a new term: what was to be noted in an earlier one and is not in the log by now
-  /// never will be.
+  /// Starts the clock in a new term. Pending checkpoints of earlier terms can no longer be applied.
   synchronized void begin(long untilNanos) {
     notesUnderWay = 0;
     runUntil(untilNanos);

@@ -2,11 +2,11 @@ package io.kvorum.node.core.lease;
 
 import io.kvorum.node.core.kv.model.Lease;
 
-/// Times of leases.
+/// The timing settings of leases.
 ///
-/// @param tickMillis one tick of consensus
-/// @param electionTicks shortest election timeout: what a new leader adds to every lease
-/// @param checkpointSeconds how often the rest of a long lease is noted in the log
+/// @param tickMillis the length of a Raft tick
+/// @param electionTicks the shortest election timeout, which a new leader adds to every lease
+/// @param checkpointSeconds how often the remaining time of a long lease is written to the log
 public record LeaseSettings(int tickMillis, int electionTicks, int checkpointSeconds) {
   static final long NANOS_PER_SECOND = 1_000_000_000L;
   private static final int CHECKPOINT_SECONDS = 300;
@@ -15,7 +15,7 @@ public record LeaseSettings(int tickMillis, int electionTicks, int checkpointSec
     return new LeaseSettings(tickMillis, electionTicks, CHECKPOINT_SECONDS);
   }
 
-  /// How long a lease lives; whatever the log says, never so long that clocks run over.
+  /// Converts a TTL to nanoseconds. It is clamped so that no value from the log overflows a clock.
   static long nanos(long seconds) {
     return Math.clamp(seconds, 0, Lease.MAX_TTL_SECONDS) * NANOS_PER_SECOND;
   }
@@ -34,7 +34,7 @@ public record LeaseSettings(int tickMillis, int electionTicks, int checkpointSec
     return checkpointSeconds * NANOS_PER_SECOND;
   }
 
-  /// A leader that has not run for this long may have been deposed meanwhile.
+  /// A leader that has been paused for this long may have been deposed meanwhile.
   long stallNanos() {
     return 3L * tickMillis * 1_000_000L;
   }

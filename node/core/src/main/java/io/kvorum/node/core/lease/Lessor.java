@@ -33,10 +33,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 ///
 /// Threads: one thread calls `tick`, `lead` and `follow`; any thread may call the rest.
 public final class Lessor {
-  /// Revocations proposed in one tick, twice a second: a mass expiry must not starve clients.
+  /// The limit on revocations per tick (two ticks a second), so that a mass expiry does not starve
+  /// clients.
   private static final int MAX_REVOKES_PER_TICK = 500;
 
-  /// A revocation that has not come back by then is proposed again.
+  /// A revocation that is not applied within this time is proposed again.
   private static final long RETRY_NANOS = 3 * LeaseSettings.NANOS_PER_SECOND;
 
   /// With more leases than this, a new leader spreads their deadlines.
@@ -45,7 +46,7 @@ public final class Lessor {
   /// How many may expire in a second when they are spread.
   private static final long SPREAD_PER_SECOND = 750;
 
-  /// How often it wants to be ticked.
+  /// The interval between calls of `tick`.
   public static final long TICK_NANOS = LeaseSettings.NANOS_PER_SECOND / 2;
 
   private static final int MAX_CHECKPOINTS_PER_COMMAND = 1_000;
@@ -57,10 +58,10 @@ public final class Lessor {
 
   private final Object monitor = new Object();
 
-  /// Slot → clocks to look at. Guarded by the monitor, as the next ones.
+  /// Slot → clocks to check. The monitor guards this field and the next two.
   private final TreeMap<Long, List<LeaseClock>> wheel = new TreeMap<>();
 
-  /// Expired leases whose revocation is under way, and when it is proposed again.
+  /// Expired leases that await revocation, each with the time of its next proposal.
   private final TreeMap<Long, Long> revoking = new TreeMap<>();
 
   private long lastTick;
@@ -69,7 +70,7 @@ public final class Lessor {
   /// The term this member was elected in; 0 while it does not lead.
   private volatile long electedTerm;
 
-  /// The same once its clocks run.
+  /// The same term once the clocks are running; 0 before that.
   private volatile long leadingTerm;
 
   private volatile long appliedTerm;
@@ -81,16 +82,16 @@ public final class Lessor {
     view.leases().forEach(lease -> granted(lease, nowNanos));
   }
 
-  /// What a tick wants.
+  /// What the caller of `tick` must do.
   public sealed interface Tick {
-    /// Nothing: another leads, or a quorum is still being asked.
+    /// Nothing: this member is not the leader, or is still confirming its leadership.
     record Rest() implements Tick {}
 
-    /// This one came late: a quorum has to say first that this member still leads. Whatever comes
-    /// of it is told by `sure`.
+    /// The tick came late, so confirm leadership with a quorum. Then call `sure`, whatever the
+    /// result.
     record Unsure() implements Tick {}
 
-    /// These commands proposed, valid in the term the leases are kept in.
+    /// Propose these commands. They are valid only in `term`.
     record Due(long term, List<Command> commands) implements Tick {}
   }
 
@@ -137,8 +138,8 @@ public final class Lessor {
     }
   }
 
-  /// A lease that was revoked and granted again under its id, while this member was behind, is
-  /// another one: it runs for its own time.
+  /// Reloads the leases from a snapshot. A lease id with a different TTL was revoked and granted
+  /// again while this member lagged, so it gets a new clock.
   public void restored(ReadView view, long nowNanos) {
     var gone = new LinkedHashSet<>(clocks.keySet());
     for (Lease lease : view.leases()) {
@@ -155,9 +156,9 @@ public final class Lessor {
     reached(view, nowNanos);
   }
 
-  // ---- The leader's time
+  // ---- On the leader
 
-  /// This member leads: all clocks restart, as soon as it knows all of them.
+  /// This member became the leader. All clocks restart once it has applied an entry of this term.
   public void lead(long term, long nowNanos) {
     synchronized (monitor) {
       electedTerm = term;
@@ -193,7 +194,7 @@ public final class Lessor {
     leadingTerm = electedTerm;
   }
 
-  /// This member does not lead any more.
+  /// This member is no longer the leader.
   public void follow() {
     synchronized (monitor) {
       electedTerm = 0;
@@ -216,7 +217,7 @@ public final class Lessor {
     wheel.computeIfAbsent(Math.ceilDiv(at, SLOT_NANOS), _ -> new ArrayList<>()).add(clock);
   }
 
-  /// Looks at the clocks whose time has come; called every `TICK_NANOS`.
+  /// Checks the clocks that are due. Called every `TICK_NANOS`.
   public Tick tick(long nowNanos) {
     synchronized (monitor) {
       return ticked(nowNanos);
@@ -241,7 +242,7 @@ public final class Lessor {
     return new Tick.Due(term, due(nowNanos));
   }
 
-  /// The quorum has spoken, or could not: who does not lead any more is told so by `follow`.
+  /// The leadership check has finished or failed. A deposed leader learns that through `follow`.
   public void sure() {
     unsure = false;
   }
@@ -297,32 +298,33 @@ public final class Lessor {
 
   // ---- For clients
 
-  /// What a client learns of a lease.
+  /// The result of a renewal.
   public sealed interface Renewed {
-    /// It runs on, for so many seconds. If `isNoted`, the log says that less is left: nobody is
-    /// told before a checkpoint of 0 has taken that back, else a new leader might end it early. It
-    /// must do so in this term: what is in the log then is known to a new leader when it begins.
+    /// The lease was renewed for `ttlSeconds`. If `isNoted`, a checkpoint in the log records less
+    /// time, and a new leader might expire the lease early. The client's response must then wait
+    /// for a checkpoint of 0. That must be logged in `term`, so that any new leader sees it before
+    /// it starts the clocks.
     record Running(long ttlSeconds, boolean isNoted, long term) implements Renewed {}
 
-    /// It has expired, but is not gone yet.
+    /// The lease has expired, but is not revoked yet.
     record Expiring(LeaseClock clock) implements Renewed {}
 
     /// There is no such lease.
     record Unknown() implements Renewed {}
 
-    /// Another leads.
+    /// This member is not the leader.
     record NotLeading() implements Renewed {}
 
-    /// A quorum has to say first that this member leads; then `renewConfirmed` knows.
+    /// Confirm leadership with a quorum first, then call `renewConfirmed`.
     record Unsure() implements Renewed {}
   }
 
   /// Restarts the lease's clock, if this member leads.
   ///
-  /// A leader that has been paused may have been deposed without knowing, and a lease it does not
-  /// know may have been granted elsewhere and not be applied here yet.
+  /// A leader that has been paused may have been deposed without knowing, and an unknown lease may
+  /// have been granted but not yet applied here.
   ///
-  /// @param sinceTickNanos for how long consensus may have stood still, as [TickGaps] knows
+  /// @param sinceTickNanos how long Raft may have been paused, from [TickGaps]
   public Renewed renew(long id, long nowNanos, long sinceTickNanos) {
     if (!isLeading()) {
       return new Renewed.NotLeading();
@@ -334,8 +336,8 @@ public final class Lessor {
     return renewed instanceof Renewed.Unknown ? new Renewed.Unsure() : renewed;
   }
 
-  /// Restarts the lease's clock, when a quorum has just confirmed that this member leads, and what
-  /// was committed by then is applied.
+  /// Restarts the lease's clock. A quorum must have just confirmed this leader, and everything
+  /// committed by then must be applied.
   public Renewed renewConfirmed(long id, long nowNanos) {
     long term = leadingTerm;
     if (term == 0) {
@@ -353,7 +355,7 @@ public final class Lessor {
     };
   }
 
-  /// What is left of a lease.
+  /// The remaining time of a lease.
   ///
   /// @param leftSeconds whole seconds
   public record Left(long leftSeconds, long grantedSeconds) {}
@@ -365,7 +367,7 @@ public final class Lessor {
         : Optional.of(new Left(secondsLeft(clock, nowNanos), clock.ttlSeconds()));
   }
 
-  /// All leases, the one that ends first in front.
+  /// The ids of all leases, earliest deadline first.
   public List<Long> ids() {
     return clocks.values().stream()
         .sorted(

@@ -18,7 +18,7 @@ public final class TickGaps {
     this.seen = new Seen(nowNanos, 0, nowNanos);
   }
 
-  /// Consensus ticks.
+  /// Records a Raft tick.
   public void ticked(long nowNanos) {
     Seen before = seen;
     long gap = nowNanos - before.lastTick;
@@ -29,7 +29,7 @@ public final class TickGaps {
             : new Seen(nowNanos, before.gapNanos, before.gapEnded);
   }
 
-  /// For how long consensus may have stood still, in nanoseconds.
+  /// How long Raft may have been paused, in nanoseconds.
   public long since(long nowNanos) {
     Seen now = seen;
     long open = nowNanos - now.lastTick;

@@ -72,8 +72,8 @@ final class BatchBuffer {
     return BatchHead.padded(buffer.position());
   }
 
-  /// Completes the record for the place it will be written to; the result is valid until the next
-  /// `begin`, and its first four bytes are the record's CRC.
+  /// Completes the record for its position on disk. The result starts with the record's CRC, and is
+  /// valid until the next `begin`.
   ByteBuffer finish(
       long salt, long segment, int previousCrc, DiskOffset durable, HardState hardState) {
     Invariant.check(open, "no batch is under construction");
@@ -99,7 +99,7 @@ final class BatchBuffer {
     return buffer.flip();
   }
 
-  /// Gives up the record under construction, and the memory of an unusually large one.
+  /// Discards the current record, and releases the buffer if it is unusually large.
   void discard() {
     open = false;
     if (buffer.capacity() > 2 * FULL_BYTES) {
@@ -116,7 +116,7 @@ final class BatchBuffer {
     }
   }
 
-  /// Passes each entry of a record's body to the consumer, as far as it wants them.
+  /// Passes each entry of a record's body to the consumer, until it returns false.
   static void decode(BatchHead head, ByteBuffer body, EntryConsumer consumer) {
     ByteBuffer at = body.duplicate();
     for (int i = 0; i < head.entries(); i++) {
@@ -130,7 +130,7 @@ final class BatchBuffer {
     }
   }
 
-  /// Takes one entry from a record; `body` stands at the data and must be left as it is.
+  /// Receives one entry of a record. `body` is positioned at the data and must not be changed.
   @FunctionalInterface
   interface EntryConsumer {
     boolean take(long index, long term, byte type, ByteBuffer body, int length);

@@ -56,15 +56,16 @@ record BatchHead(
     return (bytes + ALIGNMENT - 1) & -ALIGNMENT;
   }
 
-  /// Computes and sets the CRC of the head that stands at the offset, and returns it.
+  /// Computes and sets the CRC of the head at the offset, and returns it.
   static int seal(ByteBuffer buffer, int at, long salt, long segment) {
     int crc = headCrc(buffer, at, salt, segment);
     buffer.putInt(at, crc);
     return crc;
   }
 
-  /// Whether a head stands at the offset that was written for this segment of this log. The cheap
-  /// checks come first: recovery asks this for every aligned offset behind the end of the log.
+  /// Whether the offset holds a head that was written for this segment of this log. The cheap
+  /// checks come first, because recovery calls this for every aligned offset after the end of the
+  /// log.
   static boolean stands(ByteBuffer buffer, int at, long salt, long segment, int recordOffset) {
     int body = buffer.getInt(at + 12);
     long durableSegment = buffer.getLong(at + 16);

@@ -9,12 +9,12 @@ public final class DamagedLogException extends RuntimeException {
   private final String path;
   private final long offset;
 
-  /// A header or record that is not as it was written.
+  /// A header or record is corrupt.
   public DamagedLogException(String path, long offset, String damage) {
     this("the log is damaged: %s at offset %d: %s".formatted(path, offset, damage), path, offset);
   }
 
-  /// Something that is missing as a whole.
+  /// The log or the state has lost data that the other depends on.
   public DamagedLogException(String path, String loss) {
     this("the log does not match the state: %s: %s".formatted(path, loss), path, 0);
   }

@@ -21,8 +21,8 @@ final class EntryReader {
     this.maxBytes = maxBytes;
   }
 
-  /// Reads from the cursor's place on, until the last wanted entry, the limit in bytes (but at
-  /// least one entry) or a record that is not whole.
+  /// Reads from the cursor's position. It stops at the last wanted entry, at the byte limit (after
+  /// at least one entry), or at an incomplete record.
   List<Entry> read(RecordCursor cursor) {
     while (!done && cursor.next()) {
       if (cursor.head().lastIndex() >= from) {

@@ -31,8 +31,8 @@ public final class Log implements LogView, AutoCloseable {
 
   private static final int READ_WINDOW_BYTES = 64 << 10;
 
-  /// A segment is never full to the last byte: one that is cut to what it holds is shorter than it
-  /// was made.
+  /// The last bytes of a segment stay unused, so truncating it to its content always makes it
+  /// shorter.
   private static final int NEVER_USED_BYTES = 8;
 
   private static final HardState NOTHING_WRITTEN = HardState.EMPTY;
@@ -52,25 +52,25 @@ public final class Log implements LogView, AutoCloseable {
   /// Oldest first; the last one is written to.
   private final ArrayDeque<Segment> segments = new ArrayDeque<>();
 
-  /// Segments that are not needed any more, in the order in which they must leave the folder: a gap
-  /// among the names would mean damage.
+  /// Segments that are no longer needed, in the order in which they must be removed. Recovery would
+  /// treat a gap in the names as damage.
   private final ArrayDeque<Segment> retired = new ArrayDeque<>();
 
   /// Whether an append since the last sync has replaced entries. A power loss may bring those back,
-  /// so no segment may go before the sync. Guarded by the monitor.
+  /// so no segment may be retired before the sync. Guarded by the monitor.
   private boolean replacing;
 
   /// The highest index that `compactTo` was called with. Guarded by the monitor.
   private long compactionIndex;
 
-  /// Below, the fields of the writing thread.
+  /// The fields below belong to the writing thread.
   private final BatchBuffer batch = new BatchBuffer();
 
   private final ByteBuffer headerBlock = ByteBuffer.allocateDirect(SegmentHeader.BYTES);
 
   private HardState hardState;
 
-  /// What the last record or header on disk says.
+  /// The hard state in the last record or header on disk.
   private HardState writtenHardState;
 
   private long nextSegment;
@@ -85,12 +85,12 @@ public final class Log implements LogView, AutoCloseable {
 
   private volatile @Nullable DiskFailedException failure;
 
-  /// Whether the folder holds a log, be it damaged.
+  /// Whether the directory holds a log, even a damaged one.
   public static boolean isIn(SegmentFiles files) {
     return files.names().stream().anyMatch(Segment::isName);
   }
 
-  /// Makes a log that begins after a position: `LogPosition.ZERO`, or that of a snapshot.
+  /// Creates a log that begins after a position: `LogPosition.ZERO`, or that of a snapshot.
   ///
   /// @param salt a random number, which clients cannot know
   /// @param maintenanceWanted is called, from any thread, when `maintain` has work to do
@@ -108,7 +108,7 @@ public final class Log implements LogView, AutoCloseable {
     return new Log(files, options, identity, salt, start, maintenanceWanted);
   }
 
-  /// Opens the log of this member and makes durable what it finds.
+  /// Opens the log of this member and syncs the recovered content.
   ///
   /// @throws DamagedLogException if durable data is missing or altered; nothing has been changed
   /// @throws RefusedLogException if the log is another member's or a newer program's
@@ -154,8 +154,8 @@ public final class Log implements LogView, AutoCloseable {
     sealRecovered(recovery, newest);
   }
 
-  /// Begins a new segment behind what was recovered. A process may have been killed before its last
-  /// sync, so what was read is not yet durable.
+  /// Starts a new segment after the recovered content. That content may not be durable yet, because
+  /// the process may have been killed before its last sync.
   private void sealRecovered(Recovery recovery, SegmentHeader newest) {
     Segment last = segments.getLast();
     last.file.sync();
@@ -171,8 +171,8 @@ public final class Log implements LogView, AutoCloseable {
     cutToContent(previous);
   }
 
-  /// Takes from the file that the new segment follows what lies behind its end: a short file tells
-  /// a later start that the segment behind it must be there.
+  /// Truncates the previous segment to its content. A short file tells a later recovery that
+  /// another segment must follow it.
   private void cutToContent(DiskOffset contentEnd) {
     for (Segment segment : segments) {
       if (segment.number == contentEnd.segment()) {
@@ -190,10 +190,10 @@ public final class Log implements LogView, AutoCloseable {
     return identity;
   }
 
-  /// Adds entries and the hard state to the next batch. Entries whose first index is not behind the
-  /// last one replace everything from there on. Hard state and entries become durable at once,
-  /// except that a very large append is written as several records: a power loss may then leave the
-  /// hard state with the first part of the entries, as if the append had been a shorter one.
+  /// Adds entries and the hard state to the next batch. Entries that overlap the log replace
+  /// everything from their first index on. Hard state and entries become durable atomically, unless
+  /// the append is large enough to need several records. A power loss may then leave the hard state
+  /// with a prefix of the entries, as if the append had been shorter.
   ///
   /// @param newHardState null if it has not changed
   public void append(List<Entry> entries, @Nullable HardState newHardState) {
@@ -240,7 +240,8 @@ public final class Log implements LogView, AutoCloseable {
     }
   }
 
-  /// Adds entries until the batch is full (and written) or all are in; returns how many are in.
+  /// Adds entries until all are added, or until the batch is full and written. Returns the position
+  /// of the next entry in the list.
   private int fillBatch(List<Entry> entries, int from) {
     int done = from;
     beginBatch();
@@ -259,8 +260,8 @@ public final class Log implements LogView, AutoCloseable {
 
   /// Makes everything appended so far durable.
   ///
-  /// @throws DiskFailedException when the disk refuses; the log is unusable from then on, because
-  ///   nobody knows what is on the disk
+  /// @throws DiskFailedException if a write or sync fails. The log is unusable afterwards, because
+  ///   the disk's content is unknown
   public void sync() {
     checkUsable();
     if (batch.isOpen()) {
@@ -317,7 +318,8 @@ public final class Log implements LogView, AutoCloseable {
     maintenanceWanted.run();
   }
 
-  /// Begins the next segment, with room for a record of that size; the one before it is durable.
+  /// Starts the next segment, with room for a record of this size. The previous segment must be
+  /// durable.
   private void beginSegment(
       int recordBytes, DiskOffset previous, int previousCrc, LogPosition start) {
     long number = nextSegment++;
@@ -350,8 +352,8 @@ public final class Log implements LogView, AutoCloseable {
     return segments.getLast();
   }
 
-  /// Gives up the segments that hold nothing behind the index; `firstIndex` tells how far that
-  /// went. The index must be committed, and everything up to it durable in the state machine.
+  /// Retires the segments that hold no entry after the index. `firstIndex` shows the result. The
+  /// index must be committed, and durable in the state machine.
   public void compactTo(long index) {
     boolean retiredSome;
     synchronized (monitor) {
@@ -380,9 +382,9 @@ public final class Log implements LogView, AutoCloseable {
     return iterator.next();
   }
 
-  /// Restarts the log after a snapshot that has replaced the state; all entries, also those
-  /// appended and not yet synced, are gone. Durable when it returns: after a power loss during the
-  /// call, the log is either the old or the new one.
+  /// Restarts the log after a snapshot has replaced the state. All entries are dropped, including
+  /// unsynced ones. The change is durable on return; a power loss during the call leaves either the
+  /// old log or the new one.
   ///
   /// @param newHardState its commit index is raised to that of the snapshot if it is lower
   public void restart(LogPosition snapshot, HardState newHardState) {
@@ -402,8 +404,8 @@ public final class Log implements LogView, AutoCloseable {
     maintenanceWanted.run();
   }
 
-  /// Does one bounded step of the work that keeps `append` from waiting: prepares the next segment,
-  /// recycles segments that are not needed any more.
+  /// Does one bounded step of background work, so that `append` need not wait: it prepares the next
+  /// segment or recycles a retired one.
   ///
   /// @return whether there is more to do
   /// @throws DiskFullException if there is no room for another segment; the log stays usable, and a
@@ -519,8 +521,8 @@ public final class Log implements LogView, AutoCloseable {
     throw Invariant.unreachable("no segment " + number + " for an entry of the log");
   }
 
-  /// Makes what was appended durable and provably so: a record behind the last one says that the
-  /// log was durable up to there, so that later damage can be distinguished from a torn tail.
+  /// Syncs and closes the log. It appends a final record that proves the earlier ones durable, so
+  /// recovery can tell later damage from a torn tail.
   @Override
   public void close() {
     try {

@@ -18,12 +18,11 @@ import org.jspecify.annotations.Nullable;
 public final class LogAlignment {
   private LogAlignment() {}
 
-  /// Makes a log that was just opened fit to the state, and returns the hard state to start with.
+  /// Aligns a newly opened log with the state, and returns the hard state to start with.
   ///
-  /// @param applied where the state stands
-  /// @param installed the position of the snapshot that the state was installed from, if it still
-  ///   bears the mark of it
-  /// @throws DamagedLogException if log or state have lost something; nothing has been changed
+  /// @param applied the state's last applied position
+  /// @param installed the position of the installed snapshot, if the state still carries its mark
+  /// @throws DamagedLogException if the log or the state has lost data; nothing has been changed
   public static HardState align(
       Log log, String logPath, LogPosition applied, @Nullable LogPosition installed) {
     Recovered found = log.recovered();
@@ -52,7 +51,8 @@ public final class LogAlignment {
         && log.term(position.index()) == position.term();
   }
 
-  /// What was durable when the snapshot came, and that everything up to the snapshot is committed.
+  /// The hard state after a snapshot. It keeps the term and vote unless the snapshot's term is
+  /// newer, and commits up to the snapshot.
   private static HardState following(HardState before, LogPosition snapshot) {
     boolean knewTerm = before.term() >= snapshot.term();
     return new HardState(

@@ -12,7 +12,7 @@ import java.util.List;
 /// terms are stored as runs, and offsets once every few kilobytes.
 final class LogContents {
 
-  /// Reading an entry walks the records from the mark before it: at most about this far.
+  /// Reading an entry scans the records from the preceding mark, for at most about this many bytes.
   private static final int MARK_DISTANCE_BYTES = 4 << 10;
 
   private final long recentBytesLimit;
@@ -28,8 +28,8 @@ final class LogContents {
   /// Index of a record's first entry, segment, offset.
   private final LongTable marks = new LongTable(3);
 
-  /// Whether the next record needs a mark of its own. A mark vouches for every entry up to the next
-  /// one: after entries were replaced, the old ones still stand on disk behind the last mark.
+  /// Whether the next record needs its own mark. A mark covers every entry up to the next mark, and
+  /// replaced entries are still on disk after the last one.
   private boolean markNext = true;
 
   /// The newest entries. Invariant: start.index < recent.first, and they end at `lastIndex`.
@@ -74,7 +74,7 @@ final class LogContents {
   }
 
   /// Drops all entries from the index on. An index at or before the start also moves the start
-  /// back: the entries between were compacted away, but those that replace them are here.
+  /// back: the old entries there were compacted, but their replacements must be kept.
   void truncateFrom(long index, long previousTerm) {
     if (index <= start.index()) {
       restart(new LogPosition(previousTerm, index - 1));
@@ -104,7 +104,7 @@ final class LogContents {
     }
   }
 
-  /// Notes that a record with the entries from this index on stands at the place.
+  /// Notes the disk position of the record that starts at this index.
   void mark(long firstIndex, DiskOffset place) {
     if (!markNext && !marks.isEmpty() && isNearLastMark(place)) {
       return;
@@ -121,7 +121,7 @@ final class LogContents {
 
   /// Where to begin the search for an entry on disk.
   ///
-  /// @param until the records from the place on hold the right entries before this index only
+  /// @param until the records from `place` on are valid only for entries before this index
   record Mark(DiskOffset place, long until) {}
 
   /// The mark for an entry that is in the log and not in memory any more.
@@ -142,7 +142,8 @@ final class LogContents {
     return recent.slice(from, until, maxBytes);
   }
 
-  /// Lets go of the oldest entries in memory beyond the limit; all must have been written.
+  /// Evicts the oldest entries from memory until the rest fit the limit. All must have been
+  /// written.
   void trimRecent() {
     while (recent.bytes() > recentBytesLimit) {
       recent.dropFirst();

@@ -5,7 +5,7 @@ package io.kvorum.node.core.log;
 /// @param segmentBytes the size of a prepared or recycled segment file
 /// @param firstSegmentBytes the size of a segment that is needed before a prepared one is ready:
 ///   small, so that a fresh member's first write does not wait for zeroes
-/// @param spareSegments how many recycled segments wait for reuse at most
+/// @param spareSegments the maximum number of recycled segments kept for reuse
 /// @param recentBytes how many bytes of the newest entries stay in memory
 public record LogOptions(
     int segmentBytes, int firstSegmentBytes, int spareSegments, long recentBytes) {
@@ -13,8 +13,7 @@ public record LogOptions(
   private static final int MIN_SEGMENT_BYTES = 1024;
   private static final int MAX_SEGMENT_BYTES = 1 << 30;
 
-  /// Consensus keeps the newest entries in memory by itself; what stays here besides is for readers
-  /// that come right after the sync.
+  /// Raft caches the newest entries itself. The log's cache only serves reads right after a sync.
   public static final LogOptions DEFAULT = new LogOptions(64 << 20, 1 << 20, 2, 1 << 20);
 
   public LogOptions {

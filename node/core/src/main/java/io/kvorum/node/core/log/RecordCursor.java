@@ -28,7 +28,7 @@ final class RecordCursor {
     this.windowOffset = offset;
   }
 
-  /// Where the current record, or after a failed `next` the missing one, begins.
+  /// The offset of the current record, or of the missing one after a failed `next`.
   int offset() {
     return offset;
   }
@@ -45,8 +45,8 @@ final class RecordCursor {
     return window.slice(offset - windowOffset + BatchHead.BYTES, head().bodyBytes());
   }
 
-  /// Moves to the record that begins where the current one ends. False when no whole record stands
-  /// there; the cursor then stays at that offset.
+  /// Moves to the next record. If there is no complete record, it returns false and stays at that
+  /// offset.
   boolean next() {
     if (head != null) {
       offset += head.recordBytes();
@@ -64,13 +64,13 @@ final class RecordCursor {
     return true;
   }
 
-  /// Whether a head stands at the offset, whatever became of its body.
+  /// Whether a valid head is at the offset, even if its body is damaged.
   boolean headStands() {
     return headHere() != null;
   }
 
-  /// Moves on to the next aligned offset and tells the head that stands there, whatever became of
-  /// its body: the head alone proves what was durable when it was written.
+  /// Scans the following aligned offsets for a valid head, even one with a damaged body. The head
+  /// alone proves what was durable when it was written.
   ///
   /// @return null when the limit is reached
   @Nullable BatchHead nextHeadAnywhere() {
@@ -81,7 +81,7 @@ final class RecordCursor {
         return null;
       }
       if (window.getLong(offset - windowOffset) == 0) {
-        // The CRCs of a head are zero once in 2^64 times: blank disk.
+        // Blank disk. A head's two CRCs are both zero only once in 2^64 times.
         continue;
       }
       BatchHead found = headHere();
@@ -101,7 +101,7 @@ final class RecordCursor {
         : null;
   }
 
-  /// Brings the bytes behind the offset into the window; false when the limit or the file's end
+  /// Loads this many bytes at the offset into the window; false if the limit or the file's end
   /// comes first.
   private boolean available(int bytes) {
     if (bytes < 0 || bytes > limit - offset) {

@@ -8,10 +8,10 @@ import java.util.Optional;
 ///
 /// @param start the position before the first entry: of a snapshot, or the last one compacted away
 /// @param last the position of the last entry, or `start` when there is none
-/// @param tornTail what was cut, if the last write did not reach the disk whole
+/// @param tornTail where the log was truncated, if the last write was incomplete
 public record Recovered(
     HardState hardState, LogPosition start, LogPosition last, Optional<TornTail> tornTail) {
 
-  /// The remains of a batch that nobody was told was durable.
+  /// The remains of a batch that was never reported as durable.
   public record TornTail(String path, long offset) {}
 }

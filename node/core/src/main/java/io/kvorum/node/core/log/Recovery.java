@@ -73,7 +73,7 @@ final class Recovery {
     return chain.getLast().header;
   }
 
-  /// The highest number that a segment file bears.
+  /// The highest number among the segment files.
   long highestNumber() {
     return found.lastKey();
   }
@@ -99,8 +99,8 @@ final class Recovery {
     }
   }
 
-  /// A segment is made at its full length, and cut to what it holds once another one follows: a
-  /// newest one that is shorter has lost its end, or the segments behind it.
+  /// A segment is created at its full length, and truncated only once another follows it. If the
+  /// newest one is short, its end or a later segment is lost.
   private static void checkLength(Chained newest) {
     long size = newest.file.size();
     if (size < newest.header.fileBytes()) {

@@ -7,7 +7,7 @@ public final class RefusedLogException extends RuntimeException {
 
   /// Why it is refused.
   public enum Reason {
-    /// It is another member's, or stands where none was expected.
+    /// It belongs to another member, or exists where none was expected.
     NOT_OURS,
     /// A newer program has written it.
     NEWER_FORMAT

@@ -1,6 +1,6 @@
 package io.kvorum.node.core.log;
 
-/// One open segment. Its mutable fields belong to the log's monitor.
+/// One open segment. The log's monitor guards its mutable fields.
 final class Segment {
 
   private static final String SUFFIX = ".log";
@@ -9,11 +9,11 @@ final class Segment {
   final long number;
   final SegmentFile file;
 
-  /// The first entry that is in this segment or would, were it not replaced in a later one. Up to
-  /// the first entry of the next segment, all that is needed of the log lies here or behind.
+  /// The index of this segment's first entry, lowered when a later append replaces earlier entries.
+  /// All valid entries from this index on are in this segment or a later one.
   long firstIndex;
 
-  /// How many readers are at work on the file; it is not reused before they are done.
+  /// The number of active readers. The file is not recycled until they are done.
   int readers;
 
   Segment(long number, SegmentFile file, long firstIndex) {

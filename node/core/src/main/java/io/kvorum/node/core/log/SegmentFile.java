@@ -9,10 +9,10 @@ import java.nio.ByteBuffer;
 /// path.
 public interface SegmentFile {
 
-  /// The name within the folder.
+  /// The name within the directory.
   String name();
 
-  /// How a person finds the file; for messages.
+  /// The path to show in messages.
   String path();
 
   long size();
@@ -20,11 +20,11 @@ public interface SegmentFile {
   /// Writes all remaining bytes at the offset; the file grows as needed.
   void write(long offset, ByteBuffer bytes);
 
-  /// Fills the buffer from the offset on, as far as the file reaches; returns how many bytes that
-  /// was.
+  /// Reads from the offset until the buffer is full or the file ends. Returns the number of bytes
+  /// read.
   int read(long offset, ByteBuffer into);
 
-  /// Makes every byte written so far, and the size they need, durable.
+  /// Makes every byte written so far, and the file's size, durable.
   void sync();
 
   void truncate(long size);

@@ -9,20 +9,19 @@ import java.util.List;
 /// operation and the path.
 public interface SegmentFiles {
 
-  /// How a person finds the folder; for messages.
+  /// The path to show in messages.
   String path();
 
   /// The names of all files, in their natural order.
   List<String> names();
 
-  /// A new, empty file.
+  /// Creates an empty file.
   SegmentFile create(String name);
 
-  /// An existing file.
+  /// Opens an existing file.
   SegmentFile open(String name);
 
-  /// Gives the file another name, which no file bears yet; `file.name()` is the new one from here
-  /// on.
+  /// Renames the file. The new name must be unused, and `file.name()` returns it afterwards.
   void rename(SegmentFile file, String name);
 
   /// Closes the file and removes its name.

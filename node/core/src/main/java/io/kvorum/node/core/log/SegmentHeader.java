@@ -6,7 +6,7 @@ import io.kvorum.node.core.raft.MemberId;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/// The first block of a segment. It is durable before the segment bears its name, so an unreadable
+/// The first block of a segment. It is durable before the segment gets its name, so an unreadable
 /// header is damage and never a torn write. Big-endian:
 ///
 /// ```
@@ -21,15 +21,15 @@ import java.util.zip.CRC32C;
 ///                                     508  int   CRC32C of all before it
 /// ```
 ///
-/// The frame (magic, version, CRC) is that of every version to come, so that a newer log is told
-/// apart from a damaged one.
+/// Magic, version and CRC keep their positions in all future versions, so a newer log can be told
+/// from a damaged one.
 ///
-/// @param salt a secret number of the log, part of every record's checksum: a value that a client
-///   stores can never pass for a record
-/// @param previous the end of the segment before; segment 0 when the log begins here. Bytes of that
-///   segment behind its end are dead forever
-/// @param fileBytes how long the file is as long as no other segment follows; 0 in logs that did
-///   not note it
+/// @param salt the log's secret number. It is part of every record's checksum, so a value that a
+///   client stores can never pass for a record
+/// @param previous the end of the previous segment; segment 0 if the log begins here. Bytes after
+///   that end are ignored
+/// @param fileBytes the file's length while no other segment follows; 0 in logs that did not record
+///   it
 record SegmentHeader(
     long segment,
     LogIdentity identity,
@@ -46,7 +46,7 @@ record SegmentHeader(
   private static final long MAGIC = 0x4b564f52554d4c47L;
   private static final int CRC_OFFSET = BYTES - Integer.BYTES;
 
-  /// What the first block of a file turned out to be.
+  /// The result of decoding a file's first block.
   sealed interface Reading {
     record Valid(SegmentHeader header, int crc) implements Reading {}
 

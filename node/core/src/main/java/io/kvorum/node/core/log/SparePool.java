@@ -12,7 +12,8 @@ final class SparePool {
 
   private static final String SUFFIX = ".spare";
 
-  /// How much a step writes and syncs: little enough to leave the disk to the log in between.
+  /// How much one step writes and syncs. It is small, so that the log can use the disk between
+  /// steps.
   private static final int STEP_BYTES = 4 << 20;
 
   private static final ByteBuffer ZEROES = ByteBuffer.allocateDirect(256 << 10).asReadOnlyBuffer();
@@ -23,7 +24,7 @@ final class SparePool {
   private final ArrayDeque<SegmentFile> unfinished = new ArrayDeque<>();
   private long nextNumber = 1;
 
-  /// Adopts the spare files that are in the folder.
+  /// Adopts the spare files that are in the directory.
   SparePool(SegmentFiles files, LogOptions options) {
     this.files = files;
     this.options = options;
@@ -33,9 +34,8 @@ final class SparePool {
       }
     }
     if (!ready.isEmpty()) {
-      // The process that recycled them may have ended before their names were durable. A segment's
-      // header
-      // written into a file that bears the name of another again would be damage.
+      // The previous process may have died before their renames were durable. A power loss could
+      // then put a new header under an old segment's name, which recovery would treat as damage.
       files.syncDirectory();
     }
   }
@@ -58,7 +58,7 @@ final class SparePool {
     }
   }
 
-  /// A file of at least that many bytes: a ready one, or a small one made now.
+  /// Returns a file of at least this size: a ready one, or else a small new one.
   SegmentFile take(int minimumBytes) {
     SegmentFile file = minimumBytes <= options.segmentBytes() ? poll() : null;
     if (file == null) {
@@ -80,7 +80,7 @@ final class SparePool {
     return ready.size() < atMost;
   }
 
-  /// Takes in a file that is no segment any more.
+  /// Keeps a retired segment's file as a spare, or removes it.
   void recycle(SegmentFile file) {
     if (file.size() == options.segmentBytes() && wantsMore(options.spareSegments())) {
       files.rename(file, nextName());
@@ -116,7 +116,7 @@ final class SparePool {
     return true;
   }
 
-  /// Gives up the file under preparation, so that its space is free again.
+  /// Removes the partly prepared file to free its space.
   void abandonUnfinished() {
     while (!unfinished.isEmpty()) {
       files.remove(unfinished.removeFirst());

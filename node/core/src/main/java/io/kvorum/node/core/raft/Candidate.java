@@ -22,7 +22,7 @@ final class Candidate implements Role {
     count(from, reply.granted());
   }
 
-  /// The disk has advanced.
+  /// Counts its own vote once that is durable.
   void onSynced() {
     HardState durable = raft.log.durable();
     if (durable.term() == raft.term() && durable.vote().equals(raft.config.self())) {

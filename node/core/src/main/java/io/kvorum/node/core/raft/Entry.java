@@ -10,7 +10,7 @@ import java.util.Arrays;
 public record Entry(long term, long index, EntryType type, byte[] data) {
   private static final byte[] NO_DATA = {};
 
-  /// What an entry counts for against limits beside its data, about what it costs on disk and wire.
+  /// The approximate overhead of an entry on disk and on the wire. It counts against byte limits.
   private static final int OVERHEAD_BYTES = 24;
 
   /// A new leader's first entry.
@@ -22,12 +22,12 @@ public record Entry(long term, long index, EntryType type, byte[] data) {
     return new LogPosition(term, index);
   }
 
-  /// What this entry counts for against every limit in bytes.
+  /// The size that counts against byte limits.
   public int size() {
     return data.length + OVERHEAD_BYTES;
   }
 
-  /// What an entry with this much data counts for.
+  /// The size of an entry with this data.
   static int sizeOf(byte[] data) {
     return data.length + OVERHEAD_BYTES;
   }

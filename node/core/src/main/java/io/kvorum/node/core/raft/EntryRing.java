@@ -74,7 +74,7 @@ public final class EntryRing {
     count--;
   }
 
-  /// Forgets everything and goes on at another index.
+  /// Drops all entries and continues at another index.
   public void restart(long newFirst) {
     Arrays.fill(slots, null);
     first = newFirst;
@@ -82,7 +82,7 @@ public final class EntryRing {
     bytes = 0;
   }
 
-  /// Entries from `from` until before `until`, at least one, and no more than `maxBytes` beyond it.
+  /// Returns the entries in `[from, until)`, limited to `maxBytes` but at least one.
   public List<Entry> slice(long from, long until, long maxBytes) {
     long end = from;
     long size = 0;

@@ -2,7 +2,7 @@ package io.kvorum.node.core.raft;
 
 /// The kind of an entry. The codes are part of the disk and wire formats.
 public enum EntryType {
-  /// No content: a new leader's first entry, by which it commits what it inherited.
+  /// A new leader's first entry. It has no content and commits the entries of earlier terms.
   EMPTY(0),
   /// A command of the state machine.
   COMMAND(1),
@@ -23,7 +23,7 @@ public enum EntryType {
 
   /// The type with this code.
   ///
-  /// @throws IllegalArgumentException if there is none: the bytes are not ours
+  /// @throws IllegalArgumentException if the code is unknown
   public static EntryType ofCode(int code) {
     if (code < 0 || code >= BY_CODE.length) {
       throw new IllegalArgumentException("unknown entry type " + code);

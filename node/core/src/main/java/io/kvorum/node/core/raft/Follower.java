@@ -19,7 +19,7 @@ final class Follower implements Role {
   private final Raft raft;
   private final int electionTimeout;
 
-  /// Requests sent to the leader, by context, with the tick they were made at; oldest first.
+  /// ReadIndex requests sent to the leader: context id → tick of the request, oldest first.
   private final Map<Long, Long> forwardedReads = new LinkedHashMap<>();
 
   private MemberId leader;
@@ -59,22 +59,22 @@ final class Follower implements Role {
     }
   }
 
-  /// One that cannot campaign, a learner for instance, must not stand by a leader it no longer
-  /// hears either: its consent may be needed.
+  /// A member that cannot campaign, such as a learner, must still forget a silent leader, because
+  /// its vote may be needed.
   private void forgetLeader() {
     leader = MemberId.NONE;
     end();
   }
 
-  /// For how long a suspected leader must have been silent: longer than a living one is even if a
-  /// heartbeat was lost with the connection. Before that nobody consents to its replacement.
+  /// The ticks that a suspected leader must be silent before this member votes to replace it. A
+  /// live leader is heard sooner, even if one heartbeat was lost with the connection.
   private int silence() {
     return 2 * raft.config.heartbeatTicks() + 1;
   }
 
-  /// When to ask: after all who noticed at the same time consent, whatever the phase of their ticks
-  /// and with some drift. Staggered by rank rather than by chance, and by two ticks, so that no two
-  /// ask at once: they would split the votes and then wait for a whole election timeout.
+  /// The ticks before an early campaign. By then all followers that saw the same break will vote,
+  /// despite tick phase and clock drift. Delays are staggered by two ticks per rank, not at random:
+  /// two simultaneous campaigns would split the vote and cost a whole election timeout.
   private int earlyCampaignDelay() {
     int rank = 0;
     for (MemberId voter : raft.membership().voters()) {
@@ -86,14 +86,14 @@ final class Follower implements Role {
     return Math.min(silence() + 2 + 2 * rank, raft.config.electionTicks());
   }
 
-  /// Whether it has heard its leader lately, and so takes part in no other election.
+  /// Whether it has heard from its leader recently, and so refuses to vote.
   boolean hearsLeader() {
     return !leader.isNone()
         && suspectedFor < silence()
         && electionElapsed < raft.config.electionTicks();
   }
 
-  /// The leader of the current term has spoken.
+  /// Handles any message from the leader of the current term.
   void hear(MemberId from) {
     Invariant.check(leader.isNone() || leader.equals(from), "one leader in a term", from);
     leader = from;
@@ -108,15 +108,15 @@ final class Follower implements Role {
     }
   }
 
-  /// A leader that lives will be heard before the member campaigns, unless its words are lost; then
-  /// those who hear it refuse. What is random of the timeout stays.
+  /// Shortens the election timeout but keeps its random part. A live leader is heard before the
+  /// campaign; if its messages are lost, the members that hear it refuse their votes.
   void hastenElection() {
     if (leader.isNone()) {
       electionElapsed = Math.max(electionElapsed, raft.config.electionTicks() - silence());
     }
   }
 
-  /// It has given its vote: the candidate gets the time to win.
+  /// Resets the election timer after a vote, to give the candidate time to win.
   void voted() {
     electionElapsed = 0;
   }
@@ -148,7 +148,7 @@ final class Follower implements Role {
     commitTo(message.commit());
   }
 
-  /// A leader lets a member commit what that has acknowledged, no more.
+  /// A leader never sends a commit index beyond what this member has acknowledged.
   private void commitTo(long commit) {
     if (commit > raft.log.lastIndex()) {
       throw new LostEntriesException(commit, raft.log.lastIndex());
@@ -227,7 +227,7 @@ final class Follower implements Role {
     dropReads();
   }
 
-  /// The leader may never have got them: the reader retries.
+  /// The leader may not have received these reads, so the readers retry.
   private void dropReads() {
     forwardedReads.keySet().forEach(raft.outbox::dropRead);
     forwardedReads.clear();

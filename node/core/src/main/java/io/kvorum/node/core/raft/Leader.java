@@ -9,8 +9,8 @@ import java.util.function.ToLongFunction;
 
 /// Appends to the log in its term, replicates it, and advances the commit index.
 final class Leader implements Role {
-  /// Appends to one follower per [#collect]: more wait for the next Ready, so that reading old
-  /// entries for a follower far behind does not delay everybody else.
+  /// The limit on appends to one follower per [#collect]. The rest wait for the next Ready, so that
+  /// reading old entries for a lagging follower does not delay the others.
   private static final int MAX_APPENDS_AT_ONCE = 8;
 
   private final Raft raft;
@@ -22,8 +22,8 @@ final class Leader implements Role {
   /// All other members, in the order of their ids.
   private final List<Peer> peers = new ArrayList<>();
 
-  /// The latest index at which a membership change may stand that is not applied yet. At first the
-  /// leader's own first entry: before that is committed, no change may be proposed.
+  /// The highest index that may hold an unapplied membership change. It starts at the leader's
+  /// first entry, because no change may be proposed before that is committed.
   private long pendingMembershipIndex;
 
   private final long firstOwnIndex;
@@ -36,7 +36,7 @@ final class Leader implements Role {
   /// Whether something has happened that may allow messages to be sent.
   private boolean maySend = true;
 
-  /// The entries that were last sliced, for the next follower that needs the same.
+  /// The last slice of entries, reused for the next follower at the same index.
   private List<Entry> sharedSlice = List.of();
 
   Leader(Raft raft) {
@@ -131,9 +131,9 @@ final class Leader implements Role {
     }
   }
 
-  /// A leader whose disk is stuck cannot apply, and so can neither serve nor acknowledge: it hands
-  /// over, and if that has not worked after another election timeout, steps down. Returns whether
-  /// it did.
+  /// A leader with a stalled disk cannot apply entries, so it can neither serve nor acknowledge. It
+  /// transfers its leadership, and steps down if that fails for another election timeout. Returns
+  /// whether it stepped down.
   private boolean handOverIfStalled() {
     if (!raft.isStalled() || raft.membership().voters().size() == 1) {
       return false;
@@ -158,7 +158,7 @@ final class Leader implements Role {
     raft.outbox.send(peer.id, new Message.Heartbeat(raft.term(), commit, round));
   }
 
-  /// Learners have no say in it.
+  /// Sends heartbeats only to voters, because learners do not count towards the quorum.
   private void beginReadRound() {
     long round = reads.begin(true);
     for (Peer peer : peers) {
@@ -267,8 +267,7 @@ final class Leader implements Role {
     }
   }
 
-  /// Asks whether the last of what was sent has arrived; if an append was lost, the rejection
-  /// shows.
+  /// Sends an empty append after the last entry sent. A rejection shows that an append was lost.
   private void checkForLoss(Peer peer) {
     long lastSent = peer.progress().next() - 1;
     if (log.term(lastSent) == LogView.UNKNOWN_TERM) {
@@ -318,9 +317,9 @@ final class Leader implements Role {
     return values[values.length - membership.quorum()];
   }
 
-  /// Commits what a majority's disks hold, this member's among them only as far as it is synced.
-  /// Entries of earlier terms are committed only along with one of this term: a majority may hold
-  /// them, and a leader elected without them could still overwrite them.
+  /// Commits the entries that are on a majority's disks. The leader's own log counts only as far as
+  /// it is synced. Entries of earlier terms are committed only along with one of this term: even if
+  /// a majority holds them, a leader elected without them could overwrite them.
   private void maybeCommit() {
     long index = quorumValue(log.synced(), Peer::match);
     if (index > log.committed() && index >= firstOwnIndex) {
@@ -382,9 +381,8 @@ final class Leader implements Role {
     peer(id).ifPresent(peer -> peer.snapshotReported(delivered));
   }
 
-  /// Goes on with the membership that has just taken effect. Those who left are told what is
-  /// committed, so that they learn of their removal. A leader that left itself asks the best
-  /// successor to take over at once.
+  /// Adopts the new membership. Removed members get the commit index, so that they learn of their
+  /// removal. A leader that was itself removed asks the best successor to take over at once.
   void membershipChanged() {
     for (Peer peer : peers) {
       if (!raft.membership().contains(peer.id)) {
@@ -410,7 +408,7 @@ final class Leader implements Role {
     raft.becomeFollower(raft.term(), MemberId.NONE);
   }
 
-  /// Turns everything that has become possible into messages.
+  /// Sends all messages that have become possible.
   void collect() {
     if (reads.isRoundDue() && hasCommittedInTerm()) {
       beginReadRound();
@@ -451,8 +449,8 @@ final class Leader implements Role {
     }
   }
 
-  /// Sends the entries from `next` on, or none if there are none. Returns false if they are gone
-  /// and a snapshot takes their place.
+  /// Sends the entries from `next` on, or an empty append. Returns false if they are compacted and
+  /// the follower needs a snapshot.
   private boolean sendNext(Peer peer, long next) {
     long previousTerm = log.term(next - 1);
     if (previousTerm == LogView.UNKNOWN_TERM) {
@@ -489,7 +487,7 @@ final class Leader implements Role {
 
   private void sendSnapshot(Peer peer) {
     if (!peer.wasActiveLately()) {
-      return; // it could not take it; heartbeats show when it is back
+      return; // the peer is inactive; a heartbeat reply shows when it is back
     }
     LogPosition position = new LogPosition(log.term(log.applied()), log.applied());
     Invariant.check(
@@ -509,7 +507,8 @@ final class Leader implements Role {
     }
   }
 
-  /// What every follower has that answers. One that is back after a while is far behind anyway.
+  /// The highest index that all active followers have. A follower that returns later is far behind
+  /// anyway.
   @Override
   public long lastUnasked() {
     long index = Long.MAX_VALUE;

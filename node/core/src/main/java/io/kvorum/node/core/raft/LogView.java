@@ -8,7 +8,7 @@ import java.util.List;
 /// in the view must be durable. Another thread may compact the log at any time; the results then
 /// say so.
 public interface LogView {
-  /// What [#term] answers for an index whose term is not known.
+  /// What [#term] returns for an index whose term is not known.
   long UNKNOWN_TERM = -1;
 
   /// The lowest index an entry can be read at. After a snapshot: its index plus one.
@@ -17,11 +17,11 @@ public interface LogView {
   /// The highest index written; `firstIndex() - 1` if there is no entry.
   long lastIndex();
 
-  /// The term of the entry at an index; known also for `firstIndex() - 1`, the last position
-  /// compacted away (0 for index 0). [#UNKNOWN_TERM] outside.
+  /// The term of the entry at an index, or [#UNKNOWN_TERM] outside the log. It is also known for
+  /// `firstIndex() - 1`, the last compacted position (0 for index 0).
   long term(long index);
 
-  /// The entries from `from` until before `until`, cut after at most `maxBytes` (as [Entry#size]
-  /// counts) but never before one entry; empty if `from` has been compacted away.
+  /// The entries in `[from, until)`, limited to `maxBytes` of [Entry#size] but at least one. Empty
+  /// if `from` is compacted.
   List<Entry> entries(long from, long until, long maxBytes);
 }

@@ -31,7 +31,7 @@ public record Membership(List<MemberId> voters, List<MemberId> learners) {
     }
   }
 
-  /// The membership of these members, in any order.
+  /// Creates a membership from members in any order.
   public static Membership of(Collection<MemberId> voters, Collection<MemberId> learners) {
     return new Membership(voters.stream().sorted().toList(), learners.stream().sorted().toList());
   }
@@ -53,7 +53,7 @@ public record Membership(List<MemberId> voters, List<MemberId> learners) {
     return voters.size() / 2 + 1;
   }
 
-  /// Why this change does not fit this membership, if it does not.
+  /// Returns why the change is invalid for this membership, if it is.
   public Optional<String> problemWith(MembershipChange change) {
     MemberId member = change.member();
     return switch (change) {
@@ -78,7 +78,7 @@ public record Membership(List<MemberId> voters, List<MemberId> learners) {
     };
   }
 
-  /// The membership after a change that fits (see [#problemWith]).
+  /// The membership after a valid change (see [#problemWith]).
   public Membership after(MembershipChange change) {
     Optional<String> problem = problemWith(change);
     Invariant.check(problem.isEmpty(), "a membership change fits", problem);

@@ -12,7 +12,7 @@ public sealed interface MembershipChange {
 
   byte[] context();
 
-  /// Adds a member that votes at once.
+  /// Adds a voting member.
   @SuppressWarnings("ArrayRecordComponent")
   record AddVoter(MemberId member, byte[] context) implements MembershipChange {}
 
@@ -20,15 +20,15 @@ public sealed interface MembershipChange {
   @SuppressWarnings("ArrayRecordComponent")
   record AddLearner(MemberId member, byte[] context) implements MembershipChange {}
 
-  /// Gives a learner its vote.
+  /// Promotes a learner to a voter.
   @SuppressWarnings("ArrayRecordComponent")
   record Promote(MemberId member, byte[] context) implements MembershipChange {}
 
-  /// Takes a member out permanently.
+  /// Removes a member permanently.
   @SuppressWarnings("ArrayRecordComponent")
   record Remove(MemberId member, byte[] context) implements MembershipChange {}
 
-  /// Changes what the context says about a member and nothing else.
+  /// Changes only a member's context, such as its addresses.
   @SuppressWarnings("ArrayRecordComponent")
   record Update(MemberId member, byte[] context) implements MembershipChange {}
 

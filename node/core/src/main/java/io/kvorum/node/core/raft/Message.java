@@ -14,20 +14,20 @@ public sealed interface Message {
 
   /// Answers a [PreVoteRequest].
   ///
-  /// @param term the asked-for term if granted, else the receiver's own
-  /// @param committed the last position the receiver knows to be committed. Who campaigns may not
-  ///   know: if the last thing its leader committed was the leader's own removal, it would else
-  ///   wait for that one's vote, which a longer log forbids to give
+  /// @param term the requested term if granted, else the responder's own
+  /// @param committed the last position that the responder knows to be committed. The candidate may
+  ///   not know that the old leader's removal is committed. It would then wait for the vote of that
+  ///   leader, whose log is too long to grant it
   record PreVoteReply(long term, boolean granted, LogPosition committed) implements Message {}
 
   /// Asks for the receiver's vote.
   ///
-  /// @param last the end of the candidate's log, on its disk when this is sent
-  /// @param transfer whether the leader itself asked for this election, so that those who hear the
-  ///   leader vote all the same
+  /// @param last the end of the candidate's log, which is durable when this is sent
+  /// @param transfer whether the leader requested this election, so that members who still hear it
+  ///   vote anyway
   record VoteRequest(long term, LogPosition last, boolean transfer) implements Message {}
 
-  /// Answers a [VoteRequest]; a granted vote is on the receiver's disk.
+  /// Answers a [VoteRequest]; a granted vote is already durable.
   record VoteReply(long term, boolean granted) implements Message {}
 
   /// Entries that follow a position. Without entries: asks whether the position matches.
@@ -36,49 +36,49 @@ public sealed interface Message {
   record Append(long term, LogPosition previous, List<Entry> entries, long commit)
       implements Message {}
 
-  /// The receiver's disk holds the leader's log up to `match`.
+  /// The follower's disk holds the leader's log up to `match`.
   record AppendAccepted(long term, long match) implements Message {}
 
-  /// The receiver's log has no entry like the one before the sent ones.
+  /// The follower's log does not match the append's previous position.
   ///
   /// @param rejected the index before the sent entries
-  /// @param hint where the logs may still agree: the receiver's last position at or below
+  /// @param hint where the logs may still agree: the follower's last position at or below
   ///   `rejected` whose term is not higher than the leader's there
   record AppendRejected(long term, long rejected, LogPosition hint) implements Message {}
 
-  /// The leader lives.
+  /// Tells a follower that the leader is alive.
   ///
   /// @param commit the leader's commit index as far as the receiver's log is known to match
-  /// @param round the leader's number for this exchange; replies echo it, and a majority of them
-  ///   proves that the sender still led after it began the round
+  /// @param round the number of this round. Replies echo it, and a majority of them proves that the
+  ///   sender was still the leader after the round began
   record Heartbeat(long term, long commit, long round) implements Message {}
 
   /// Answers a [Heartbeat].
   record HeartbeatReply(long term, long round) implements Message {}
 
-  /// Tells a follower whose log is known to match what is committed. Not answered; when it is lost,
-  /// the next append or heartbeat says it again.
+  /// Sends the commit index to a follower whose log is known to match. It has no reply; if it is
+  /// lost, the next append or heartbeat repeats the index.
   record Commit(long term, long commit) implements Message {}
 
-  /// The receiver's log ends before the leader's begins: it needs the state as a whole.
+  /// The receiver needs a snapshot, because its log ends before the leader's begins.
   ///
-  /// The leader's driver takes a snapshot at this position or a later one, sends its content, and
-  /// the receiver's driver steps this message, with the position and membership the content truly
-  /// has, once it holds all of it.
+  /// The leader's driver sends the content of a snapshot at this position or a later one. Once the
+  /// receiver's driver has all of it, it steps this message with the content's actual position and
+  /// membership.
   record InstallSnapshot(long term, Snapshot snapshot) implements Message {}
 
   /// The leader asks the receiver, whose log is complete, to campaign at once.
   ///
-  /// @param commit the leader's commit index: if the leader's own removal is the last thing it
-  ///   committed, the receiver must not count on its vote
+  /// @param commit the leader's commit index: if its last committed entry is its own removal, the
+  ///   receiver must not count on its vote
   record TimeoutNow(long term, long commit) implements Message {}
 
-  /// A follower asks the leader for an index to read at.
+  /// A follower asks the leader for a read index.
   record ReadIndexRequest(long term, long contextId) implements Message {}
 
-  /// State that has applied `index` reflects all that was acknowledged before the request.
+  /// A state that has applied `index` includes every write acknowledged before the request.
   record ReadIndexReply(long term, long contextId, long index) implements Message {}
 
-  /// Answers a message of an earlier term, whose sender should know that its term is over.
+  /// Rejects a message of an earlier term, so that its sender learns the new term.
   record HigherTerm(long term) implements Message {}
 }

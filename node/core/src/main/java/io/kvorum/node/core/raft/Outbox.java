@@ -14,10 +14,10 @@ final class Outbox {
     now.add(new Envelope(to, message));
   }
 
-  /// For what promises something about this member's disk: a vote, accepted entries, where the
-  /// candidate's log ends. A candidate that lost the end of its log and its own vote in a crash
-  /// could else campaign again in the same term, and win by votes that were granted to the log it
-  /// had before.
+  /// Sends a message that makes a promise about this member's disk: a vote, accepted entries, or
+  /// the end of a candidate's log. Otherwise a candidate could lose its last entries and its own
+  /// vote in a crash, campaign again in the same term, and win with votes granted to its longer
+  /// log.
   void sendAfterSync(MemberId to, Message message) {
     afterSync.add(new Envelope(to, message));
   }

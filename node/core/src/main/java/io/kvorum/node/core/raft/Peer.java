@@ -20,10 +20,10 @@ final class Peer {
   /// The highest round a heartbeat reply has echoed.
   private long ackedRound;
 
-  /// The highest commit index it was told and can use.
+  /// The highest commit index that it was sent and can use.
   private long toldCommit;
 
-  /// Whether a lost append was already looked for since the last tick.
+  /// Whether the leader has checked for a lost append since the last tick.
   private boolean checkedSinceTick;
 
   Peer(MemberId id, long next, RaftConfig config) {
@@ -74,7 +74,7 @@ final class Peer {
     toldCommit = Math.max(toldCommit, commit);
   }
 
-  /// An append went out up to this index.
+  /// An append up to this index was sent.
   void sent(long last, long bytes) {
     progress =
         switch (progress) {
@@ -108,9 +108,9 @@ final class Peer {
         };
   }
 
-  /// The follower has no entry like the leader's at `rejected`.
+  /// The follower's log does not match the leader's at `rejected`.
   ///
-  /// @param agreement the highest index where the logs may agree, judged by the follower's hint
+  /// @param agreement the highest index where the logs may agree, according to the follower's hint
   void rejected(long rejected, long agreement) {
     progress =
         switch (progress) {
@@ -122,8 +122,8 @@ final class Peer {
         };
   }
 
-  /// Messages on their way may be lost: begin again where the logs are known to agree, at the next
-  /// sign of life.
+  /// Messages in flight may be lost. Replication resumes from `match` after the follower's next
+  /// reply.
   void unreachable() {
     if (progress instanceof Progress.Replicating) {
       progress = new Progress.Probing(match + 1, true);
@@ -134,8 +134,8 @@ final class Peer {
     progress = new Progress.Snapshotting(snapshotIndex);
   }
 
-  /// The snapshot's content arrived or did not. Either way the next append waits for a sign of
-  /// life.
+  /// The snapshot transfer succeeded or failed. Either way, the next append waits for a reply from
+  /// the follower.
   void snapshotReported(boolean delivered) {
     if (progress instanceof Progress.Snapshotting(long snapshotIndex)) {
       long next = delivered ? Math.max(match, snapshotIndex) + 1 : match + 1;
@@ -143,7 +143,7 @@ final class Peer {
     }
   }
 
-  /// A heartbeat's reply: the follower lives and has seen this round.
+  /// The follower has answered the heartbeat of this round.
   void heartbeatReplied(long round) {
     ackedRound = Math.max(ackedRound, round);
     if (progress instanceof Progress.Probing(long next, boolean awaiting) && awaiting) {
@@ -151,8 +151,8 @@ final class Peer {
     }
   }
 
-  /// Whether to ask, once a tick, if the appends under way have been lost: it answers heartbeats
-  /// and does not have all it was sent.
+  /// Whether to check for lost appends, at most once a tick: the follower answers heartbeats but
+  /// has not acknowledged all entries sent.
   boolean shouldCheckForLoss() {
     if (checkedSinceTick
         || !(progress instanceof Progress.Replicating(long next, _))

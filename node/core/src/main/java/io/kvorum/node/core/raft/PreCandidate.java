@@ -33,7 +33,7 @@ final class PreCandidate implements Role {
     }
   }
 
-  /// With the consent a committed membership change may have become known: that comes first.
+  /// The replies may have revealed a committed membership change, which must be applied first.
   private void won() {
     if (raft.canCampaign()) {
       raft.becomeCandidate(false);

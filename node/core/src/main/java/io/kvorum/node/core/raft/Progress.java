@@ -5,17 +5,17 @@ sealed interface Progress {
   /// The index of the first entry not yet sent.
   long next();
 
-  /// Where the logs agree is not known: one append at a time asks.
+  /// The match point is unknown, so the leader sends one append at a time.
   ///
-  /// @param awaitingReply whether one is on its way; a heartbeat's reply allows the next, in case
-  ///   it was lost
+  /// @param awaitingReply whether an append is in flight; a heartbeat reply clears this, in case
+  ///   the append was lost
   record Probing(long next, boolean awaitingReply) implements Progress {}
 
   /// The logs agree: entries are sent as they come, without waiting for replies.
   record Replicating(long next, Inflights inFlight) implements Progress {}
 
-  /// The entries it needs are gone: a snapshot is being sent, and nothing else until the driver
-  /// reports how that went.
+  /// The follower needs compacted entries, so a snapshot is being sent. Appends pause until the
+  /// driver reports the result.
   record Snapshotting(long snapshotIndex) implements Progress {
     @Override
     public long next() {

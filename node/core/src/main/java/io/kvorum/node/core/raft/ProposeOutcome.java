@@ -11,19 +11,19 @@ public sealed interface ProposeOutcome {
 
   /// Only a leader takes proposals.
   ///
-  /// @param leader who leads, or [MemberId#NONE]; forwarding is the caller's business
+  /// @param leader the leader, or [MemberId#NONE]; the caller must forward the proposal itself
   record NotLeader(MemberId leader) implements ProposeOutcome {}
 
-  /// Leadership is being handed to `target`; its log must not lag behind again.
+  /// Leadership is being transferred to `target`, whose log must not fall behind again.
   record TransferInProgress(MemberId target) implements ProposeOutcome {}
 
-  /// Too much is under way; nothing of the batch was taken.
+  /// Too many proposals are pending. None of the batch was appended.
   record TooManyRequests() implements ProposeOutcome {}
 
   /// An earlier membership change may not be applied yet, or this leader has not yet committed
   /// anything in its term.
   record ChangePending() implements ProposeOutcome {}
 
-  /// The change does not fit the membership.
+  /// The change is invalid for the current membership.
   record Unfit(String problem) implements ProposeOutcome {}
 }

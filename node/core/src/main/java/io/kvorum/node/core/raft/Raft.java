@@ -23,18 +23,18 @@ public final class Raft {
   private MemberId vote;
   private Membership membership;
 
-  /// Accepted and not yet applied. Its membership takes effect when it is, like any other: changes
-  /// from before it may still be under way to the state machine.
+  /// A snapshot that is accepted but not yet applied. Its membership takes effect only then,
+  /// because earlier changes may still be on their way to the state machine.
   private @Nullable Snapshot restoring;
 
   private Role role;
   private long ticks;
   private long lastReady;
 
-  /// What the log stage has been given last.
+  /// The hard state last passed to the log stage.
   private HardState issuedHardState;
 
-  /// What the outside has been told last.
+  /// The leadership last reported in a Ready.
   private Leadership announced;
 
   public Raft(RaftConfig config, Restored restored, LogView logView, RandomGenerator random) {
@@ -49,15 +49,15 @@ public final class Raft {
     announced = leadership();
   }
 
-  /// Time passes. The driver calls it at a steady pace and does not catch up on ticks it missed: a
-  /// paused process must not find its timeouts expired at once.
+  /// Advances the clock by one tick. The driver calls it at a steady pace and skips missed ticks,
+  /// so that a paused process does not find its timeouts expired at once.
   public void tick() {
     ticks++;
     role.tick();
     log.checkOrder();
   }
 
-  /// A message has arrived. It may be stale, doubled or from a stranger.
+  /// Handles a message, which may be stale, a duplicate or from a non-member.
   public void step(MemberId from, Message message) {
     if (from.equals(config.self()) || isStrangersReply(from, message)) {
       return;
@@ -76,10 +76,9 @@ public final class Raft {
     log.checkOrder();
   }
 
-  /// Whether this is a reply from somebody who is no member. One who was removed does not know it
-  /// yet and may have moved on to higher terms: it must not unseat the leader it once followed.
-  /// Requests count all the same, since it may be this member that does not know the newest
-  /// members.
+  /// Whether this is a reply from a non-member. A removed member may not know of its removal and
+  /// may have reached higher terms; it must not depose the leader. Requests are still accepted,
+  /// because this member may not know the newest members.
   private boolean isStrangersReply(MemberId from, Message message) {
     return switch (message) {
       case Message.PreVoteReply _,
@@ -102,8 +101,8 @@ public final class Raft {
     };
   }
 
-  /// What is committed is so in every term, whoever says it. Those who count votes or acks by a
-  /// membership do not let it change under them.
+  /// A committed position is valid in every term and from any sender. Leaders and candidates ignore
+  /// it, because the membership must not change while they count votes or acknowledgements.
   private void learnCommitted(LogPosition committed) {
     boolean counts = role instanceof Leader || role instanceof Candidate;
     if (!counts && committed.index() <= log.lastIndex() && log.matches(committed)) {
@@ -111,9 +110,9 @@ public final class Raft {
     }
   }
 
-  /// A message of a higher term ends this one's role, with three exceptions: the two of a pre-vote,
-  /// whose term nobody has entered, and a vote request while the leader is heard, which is not even
-  /// looked at. Returns whether the message is to be handled.
+  /// Steps down for a message of a higher term, and returns whether to handle the message. There
+  /// are three exceptions. A pre-vote request and a granted pre-vote carry a term that nobody has
+  /// entered. A vote request is ignored while the leader is heard.
   private boolean mayRaiseTerm(MemberId from, Message message) {
     switch (message) {
       case Message.PreVoteRequest _ -> {}
@@ -237,7 +236,7 @@ public final class Raft {
     return candidates.compareTo(log.last()) >= 0;
   }
 
-  /// This member as a follower of the current term's leader, whatever it was before.
+  /// Makes this member a follower of the current term's leader, if it is not one already.
   private Follower followerOf(MemberId leader) {
     Invariant.check(!(role instanceof Leader), "one leader in a term", leader);
     if (role instanceof Follower follower) {
@@ -247,15 +246,15 @@ public final class Raft {
     return becomeFollower(term, leader);
   }
 
-  /// This member has just started and reaches a majority: if anybody leads, it will hear of it
-  /// soon.
+  /// Shortens the first election timeout. This member has just started and reaches a majority, so
+  /// it would soon hear from any leader.
   public void hastenElection() {
     if (role instanceof Follower follower) {
       follower.hastenElection();
     }
   }
 
-  /// Campaigns now if allowed to: the only voter at start, or a test.
+  /// Campaigns now if allowed. Used when the only voter starts, and in tests.
   public void campaign() {
     if (!(role instanceof Leader)) {
       tryCampaign();
@@ -271,8 +270,8 @@ public final class Raft {
     }
   }
 
-  /// Only a voter campaigns, and only with a disk that works and a membership that is no more than
-  /// one step behind.
+  /// Only a voter campaigns, and only if its disk works and its membership is at most one change
+  /// behind.
   boolean canCampaign() {
     return membership.isVoter(config.self())
         && !log.isRestoring()
@@ -319,25 +318,25 @@ public final class Raft {
     role = next;
   }
 
-  /// Proposes commands, as one unit: all are appended in this order, or none. The bytes are given
-  /// away.
+  /// Proposes commands as one unit: all are appended in order, or none. The caller must not modify
+  /// the arrays afterwards.
   public ProposeOutcome propose(List<byte[]> commands) {
     return role instanceof Leader leader
         ? leader.propose(commands)
         : new ProposeOutcome.NotLeader(role.leader());
   }
 
-  /// Proposes a membership change. It takes effect when applied, and at most one is under way.
+  /// Proposes a membership change. It takes effect when applied, and at most one may be pending.
   public ProposeOutcome proposeMembership(MembershipChange change) {
     return role instanceof Leader leader
         ? leader.proposeMembership(change)
         : new ProposeOutcome.NotLeader(role.leader());
   }
 
-  /// Asks for an index to read at; a follower asks its leader.
+  /// Requests a read index. A follower asks its leader.
   ///
-  /// @param contextId never used before by this member, nor by an earlier process of it: a late
-  ///   reply would answer it with too low an index
+  /// @param contextId must be unique for this member, also across restarts; otherwise a late reply
+  ///   could answer it with an index that is too low
   public ReadIndexOutcome readIndex(long contextId) {
     return switch (role) {
       case Leader leader -> leader.readIndex(contextId);
@@ -346,8 +345,8 @@ public final class Raft {
     };
   }
 
-  /// Hands leadership to a voter: it gets all entries, then campaigns at once. Until it leads, or
-  /// an election timeout has passed, proposals are refused.
+  /// Transfers leadership to a voter, which receives all entries and then campaigns at once.
+  /// Proposals are refused until it leads or an election timeout has passed.
   public TransferOutcome transferLeadership(MemberId target) {
     return role instanceof Leader leader
         ? leader.transferTo(target)
@@ -359,11 +358,11 @@ public final class Raft {
     return role instanceof Leader leader ? leader.bestSuccessor() : Optional.empty();
   }
 
-  /// The connection to a member broke, or messages to it were thrown away. What had arrived on the
-  /// connection before is stepped first: a word of the leader ends the suspicion.
+  /// Reports a broken connection or dropped messages. Step the connection's received messages
+  /// first, because any message from the leader ends a follower's suspicion.
   ///
-  /// A leader sends to it again from where the logs are known to agree. A follower whose leader it
-  /// is campaigns early, unless the leader is heard again within a few ticks.
+  /// A leader resends from the peer's match index. A follower that has lost its leader campaigns
+  /// early, unless it hears the leader again within a few ticks.
   public void peerUnreachable(MemberId peer) {
     switch (role) {
       case Leader leader -> leader.peerUnreachable(peer);
@@ -372,8 +371,8 @@ public final class Raft {
     }
   }
 
-  /// A snapshot's content has been delivered to a member, or has failed to be. The driver reports
-  /// one of them, once, for every [Message.InstallSnapshot] it was given to send.
+  /// Reports whether a snapshot's content was delivered. The driver calls this exactly once for
+  /// every [Message.InstallSnapshot] that it was given to send.
   public void snapshotReport(MemberId peer, boolean delivered) {
     if (role instanceof Leader leader) {
       leader.snapshotReport(peer, delivered);
@@ -408,8 +407,8 @@ public final class Raft {
     log.checkOrder();
   }
 
-  /// A committed membership change takes effect. A change that the state machine refuses is not
-  /// passed here, only its index to [#applied].
+  /// Applies a committed membership change. If the state machine refuses a change, skip this call
+  /// and only pass its index to [#applied].
   public Membership applyMembership(MembershipChange change) {
     setMembership(membership.after(change));
     return membership;
@@ -445,16 +444,16 @@ public final class Raft {
         || mustPersistState();
   }
 
-  /// Term and vote are written at once. The commit index goes along with entries, except after a
-  /// membership change: a member that was removed may stop once it is known, and one that forgot it
-  /// in a crash would wait for its vote in vain.
+  /// Term and vote are persisted immediately. The commit index normally waits for the next entries,
+  /// except after a membership change: a removed member may stop once its removal is known, and a
+  /// member that forgot the removal in a crash would wait for its vote forever.
   private boolean mustPersistState() {
     return term != issuedHardState.term()
         || !vote.equals(issuedHardState.vote())
         || log.hasCommittedMembershipChangeAbove(issuedHardState.commit());
   }
 
-  /// What shall be done now. Each thing is said once.
+  /// Returns the pending work. Each item is returned only once.
   public Ready ready() {
     if (role instanceof Leader leader) {
       leader.collect();
@@ -541,7 +540,7 @@ public final class Raft {
     return log.unsyncedTicks(ticks);
   }
 
-  /// Whether this member's disk counts as stuck.
+  /// Whether this member's disk counts as stalled.
   boolean isStalled() {
     return unsyncedTicks() >= config.stallTicks();
   }

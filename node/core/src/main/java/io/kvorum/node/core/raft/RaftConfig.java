@@ -54,7 +54,7 @@ public record RaftConfig(
     }
   }
 
-  /// The sizes that serve a member on ordinary hardware.
+  /// Returns limits that suit ordinary hardware.
   public static RaftConfig standard(MemberId self, int electionTicks, int heartbeatTicks) {
     return new RaftConfig(
         self,
@@ -65,13 +65,13 @@ public record RaftConfig(
         32 * MIB,
         64 * MIB,
         16 * MIB,
-        4 * MIB, // more would outlive young collections, and all that is written with it
-        16, // enough to keep the log stage busy; each of its syncs takes all that wait
+        4 * MIB, // with more, entries would survive young collections
+        16, // enough to keep the log stage busy; one sync covers all that wait
         10_000,
         2 * electionTicks); // a slow sync is no reason to change leaders, a dead disk is
   }
 
-  /// The same with what it holds in memory cut to fit a heap of this size.
+  /// Returns a copy whose memory limits fit a heap of this size.
   public RaftConfig within(long heapBytes) {
     return new RaftConfig(
         self,
@@ -81,7 +81,7 @@ public record RaftConfig(
         maxInFlightAppends,
         Math.min(maxInFlightBytes, heapBytes / 8),
         Math.min(maxUnsettledBytes, heapBytes / 8),
-        Math.min(maxApplyingBytes, heapBytes / 16), // each is there three times while it is applied
+        Math.min(maxApplyingBytes, heapBytes / 16), // applying holds each entry three times
         cacheBytes,
         maxReadiesInFlight,
         maxPendingReads,

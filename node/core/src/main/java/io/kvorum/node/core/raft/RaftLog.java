@@ -104,7 +104,7 @@ final class RaftLog {
     return synced;
   }
 
-  /// Up to where the log stage has been given the log as it is now.
+  /// The index up to which the current log has been issued to the log stage.
   long issuedIndex() {
     return snapshotToIssue() == null ? issued : synced;
   }
@@ -131,8 +131,8 @@ final class RaftLog {
     return restoring != null;
   }
 
-  /// Whether a committed membership change may still have to be applied. Who campaigns then would
-  /// count votes by a membership more than one step behind, and two leaders might be elected.
+  /// Whether a committed membership change may still have to be applied. A campaign could then
+  /// count votes with a membership more than one change behind, and two leaders might be elected.
   boolean hasUnappliedMembershipChange() {
     return applied < Math.min(committed, lastMembershipChange);
   }
@@ -164,8 +164,8 @@ final class RaftLog {
     return term(position.index()) == position.term();
   }
 
-  /// Entries from `from` until before `until`, cut after about `maxBytes` but not before one; empty
-  /// if they have been compacted away. Fewer than asked for may come.
+  /// Returns entries from `[from, until)`, limited to about `maxBytes` but at least one. It may
+  /// return fewer than requested, and none if they are compacted.
   List<Entry> slice(long from, long until, long maxBytes) {
     if (from >= memory.first()) {
       return memory.slice(from, until, maxBytes);
@@ -183,8 +183,8 @@ final class RaftLog {
     }
   }
 
-  /// Takes over a leader's entries that follow a matching position: skips those it has, and
-  /// overwrites from the first that differs.
+  /// Merges a leader's entries that follow a matching position. It skips those already present, and
+  /// overwrites from the first conflict on.
   void merge(List<Entry> entries) {
     int fresh = 0;
     while (fresh < entries.size() && matches(entries.get(fresh).position())) {
@@ -234,7 +234,7 @@ final class RaftLog {
     return new LogPosition(Math.max(0, term(index)), index);
   }
 
-  /// Replaces everything by a snapshot newer than what is committed.
+  /// Replaces the log with a snapshot beyond the commit index.
   void restore(Snapshot snapshot) {
     LogPosition position = snapshot.position();
     Invariant.check(
@@ -260,7 +260,7 @@ final class RaftLog {
     return true;
   }
 
-  /// The snapshot the log stage has not yet been given.
+  /// The snapshot that is not yet issued to the log stage, if any.
   @Nullable Snapshot snapshotToIssue() {
     return restoringIssued ? null : restoring;
   }
@@ -269,7 +269,7 @@ final class RaftLog {
     return issued < last.index();
   }
 
-  /// All entries the log stage has not yet been given.
+  /// All entries that are not yet issued to the log stage.
   List<Entry> entriesToIssue() {
     return hasEntriesToIssue()
         ? memory.slice(issued + 1, last.index() + 1, Long.MAX_VALUE)
@@ -281,7 +281,7 @@ final class RaftLog {
     return writes.size() < config.maxReadiesInFlight();
   }
 
-  /// Everything there is goes to the log stage as this Ready.
+  /// Records that this Ready takes all unissued data to the log stage.
   void issue(long number, HardState hardState, long tick) {
     Snapshot snapshot = snapshotToIssue();
     restoringIssued = restoring != null;
@@ -315,9 +315,8 @@ final class RaftLog {
     }
   }
 
-  /// Nobody is expected to ask for entries up to an index: those of them that are applied leave the
-  /// memory, but for the last, whose term is named with what follows it. Whoever asks all the same
-  /// is served by the view.
+  /// Evicts applied entries up to an index that no follower is expected to need. The last one
+  /// stays, because the next append names its term. Any later request reads from the view.
   void release(long index) {
     long last = Math.min(index, Math.min(applied, synced));
     while (memory.first() < last) {
@@ -329,8 +328,8 @@ final class RaftLog {
     return handedOut < Math.min(committed, synced) && applyingBytes < config.maxApplyingBytes();
   }
 
-  /// The next committed entries to apply. Only what is durable here: state that ran ahead of its
-  /// log could not be recovered.
+  /// The next committed entries to apply. They must be durable locally, because a state ahead of
+  /// its log could not be recovered.
   List<Entry> entriesToApply() {
     if (!hasEntriesToApply()) {
       return List.of();

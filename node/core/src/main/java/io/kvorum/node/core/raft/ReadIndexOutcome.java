@@ -6,9 +6,9 @@ public sealed interface ReadIndexOutcome {
   /// election timeouts.
   record Accepted() implements ReadIndexOutcome {}
 
-  /// Nobody is known to lead.
+  /// No leader is known.
   record NoLeader() implements ReadIndexOutcome {}
 
-  /// Too many requests wait.
+  /// Too many requests are pending.
   record TooManyRequests() implements ReadIndexOutcome {}
 }

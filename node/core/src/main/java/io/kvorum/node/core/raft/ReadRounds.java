@@ -27,7 +27,7 @@ final class ReadRounds {
     this.raft = raft;
   }
 
-  /// Returns false if too many wait.
+  /// Returns false if too many requests are pending.
   boolean add(MemberId asker, long contextId) {
     if (size >= raft.config.maxPendingReads()) {
       return false;
@@ -42,7 +42,7 @@ final class ReadRounds {
     return !waiting.isEmpty() && underWay.isEmpty();
   }
 
-  /// Begins a round for all that wait and returns its number, which the heartbeats carry.
+  /// Begins a round for all waiting requests and returns its number, which the heartbeats carry.
   ///
   /// @param mayAnswer whether the leader has committed an entry of its term
   long begin(boolean mayAnswer) {
@@ -73,7 +73,7 @@ final class ReadRounds {
     }
   }
 
-  /// Gives up what has waited for an election timeout.
+  /// Drops the requests that have waited for an election timeout.
   void expire() {
     long latest = raft.ticks() - raft.config.electionTicks();
     while (!underWay.isEmpty() && underWay.element().reads.getFirst().bornTick <= latest) {

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// nothing to persist until earlier ones are synced.
 ///
 /// @param number counts up from 1
-/// @param hardState null if it has not changed in a way that must be kept
-/// @param snapshot null if the log goes on from where it is
+/// @param hardState null if it has not changed in a way that must be persisted
+/// @param snapshot null unless a snapshot replaces the log
 /// @param readStates answered read index requests
 /// @param readsDropped read index requests that will not be answered; ask again with a new context
 /// @param leadership null if it has not changed since the last Ready
@@ -46,8 +46,8 @@ public record Ready(
     return hardState != null || !entries.isEmpty() || snapshot != null;
   }
 
-  /// Whether the log stage must see this Ready: it persists something, or has messages that may go
-  /// only when all before it is durable.
+  /// Whether the log stage must see this Ready: it persists something, or has messages that must
+  /// wait until earlier Readies are durable.
   public boolean awaitsSync() {
     return persists() || !messagesAfterSync.isEmpty();
   }

@@ -10,14 +10,14 @@ package io.kvorum.node.core.raft;
 sealed interface Role permits Follower, PreCandidate, Candidate, Leader {
   void tick();
 
-  /// Who leads in this term, or [MemberId#NONE].
+  /// The leader of this term, or [MemberId#NONE].
   MemberId leader();
 
-  /// The last entry that nobody is expected to ask this member for any more.
+  /// The highest index that no other member is expected to request any more.
   default long lastUnasked() {
     return Long.MAX_VALUE;
   }
 
-  /// The role is over: what waits for it will not be answered.
+  /// Ends the role and drops its pending requests.
   void end();
 }

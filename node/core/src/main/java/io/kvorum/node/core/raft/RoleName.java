@@ -10,6 +10,6 @@ public enum RoleName {
   PRE_CANDIDATE,
   /// Asks for votes.
   CANDIDATE,
-  /// Alone may add to the log in its term.
+  /// Appends to the log and replicates it.
   LEADER
 }

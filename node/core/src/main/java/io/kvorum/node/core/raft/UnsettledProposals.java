@@ -15,7 +15,7 @@ final class UnsettledProposals {
     this.maxBytes = maxBytes;
   }
 
-  /// Whether so much more may come. One batch alone always may, however large it is.
+  /// Whether this many more bytes fit. A single batch always fits, however large it is.
   boolean canTake(long more) {
     return bytes == 0 || bytes + more <= maxBytes;
   }

@@ -5,7 +5,7 @@ import java.util.List;
 
 /// The votes that a candidate has received. Each voter counts once; learners do not count.
 final class VoteTally {
-  /// How an election stands.
+  /// The state of an election.
   enum Result {
     OPEN,
     WON,

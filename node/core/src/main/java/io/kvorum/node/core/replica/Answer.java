@@ -13,37 +13,37 @@ public sealed interface Answer {
   /// The membership change took effect.
   record MembersChanged(Cluster cluster) implements Answer {}
 
-  /// The target leads.
+  /// The target is now the leader.
   record LeadershipMoved() implements Answer {}
 
-  /// Nothing, or nothing that is known, came of the request.
+  /// The request had no effect, or its effect is unknown.
   sealed interface Refused extends Answer {}
 
-  /// Too much waits already; not proposed.
+  /// Not proposed, because too many requests are pending.
   record TooManyRequests() implements Refused {}
 
-  /// Nobody led until the deadline; not proposed.
+  /// Not proposed, because there was no leader before the deadline.
   record NeverProposed() implements Refused {}
 
   /// The deadline passed; it may still take effect.
   record TimedOut(Cause cause) implements Refused {}
 
-  /// What the replica can tell of a timeout.
+  /// The likely cause of a timeout.
   enum Cause {
     UNKNOWN,
-    /// The leader of then was lost.
+    /// The leader failed at about the time of the request.
     LEADER_FAILED,
     /// The connection to the leader, or a leader's to its quorum, broke.
     CONNECTION_LOST
   }
 
-  /// This member does not lead, or no longer in the term that was asked for.
+  /// This member is not the leader, or not in the requested term.
   record NotLeader() implements Refused {}
 
-  /// The member that shall lead cannot.
+  /// The target cannot become the leader.
   record BadTransferee() implements Refused {}
 
-  /// The target did not lead before the deadline.
+  /// The target did not become the leader before the deadline.
   record TransferTimedOut() implements Refused {}
 
   /// The membership change is against the rules.

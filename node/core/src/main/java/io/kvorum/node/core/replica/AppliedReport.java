@@ -7,7 +7,7 @@ import java.util.List;
 /// feature level.
 ///
 /// @param index everything up to here is applied
-/// @param changes the membership changes among it that took effect, in order
+/// @param changes the membership changes in these entries that took effect, in order
 /// @param cluster the members afterwards
 /// @param featureLevel the feature level in force afterwards
 public record AppliedReport(

@@ -24,7 +24,7 @@ import java.util.TreeSet;
 /// Invariant: no id is both a member and removed.
 ///
 /// @param members by id
-/// @param removed ids that never come back
+/// @param removed ids that are never reused
 /// @param version major.minor of the etcd API that all members speak; empty until agreed
 public record Cluster(
     SortedMap<MemberId, MemberRecord> members, SortedSet<MemberId> removed, String version) {
@@ -45,7 +45,7 @@ public record Cluster(
     return new Cluster(members, new TreeSet<>(), "");
   }
 
-  /// What applying a change comes to.
+  /// The result of applying a change.
   public sealed interface Change {
     /// It takes effect; the records persist it.
     record Accepted(Cluster after, List<RecordChange> records) implements Change {
@@ -58,10 +58,10 @@ public record Cluster(
     record Refused(MembershipRefusal reason) implements Change {}
   }
 
-  /// Decides a membership request against this cluster: a function of the log alone, so that every
-  /// member decides alike.
+  /// Applies a membership request. The result depends only on the log, so every member gets the
+  /// same.
   ///
-  /// @param maxLearners the bound of the member that proposed it, which travels in the entry
+  /// @param maxLearners the proposer's limit, which is stored in the entry
   public Change apply(MembershipRequest request, int maxLearners) {
     Optional<MembershipRefusal> refusal = refusal(request, maxLearners);
     if (refusal.isPresent()) {
@@ -159,7 +159,8 @@ public record Cluster(
             new RecordChange(name(RecordNames.REMOVED, id), Bytes.EMPTY)));
   }
 
-  /// After a member has published itself; what a stranger publishes has no effect.
+  /// Returns the cluster with a member's published attributes. Those of an unknown member are
+  /// ignored.
   Cluster withAttributes(Command.MemberAttributes published) {
     return maybeMember(new MemberId(published.memberId()))
         .map(member -> replaced(member.withAttributes(attributes(published))))
@@ -178,7 +179,7 @@ public record Cluster(
         .orElse(0);
   }
 
-  /// The records that hold all of this cluster, for a state machine that holds none of it.
+  /// The records that store this cluster in an empty state machine.
   public List<RecordChange> records() {
     var changes = new ArrayList<RecordChange>();
     members.values().forEach(member -> changes.add(record(member)));
@@ -187,7 +188,7 @@ public record Cluster(
     return changes;
   }
 
-  /// Reads what the state machine holds.
+  /// Reads the cluster from the state machine's records.
   public static Cluster read(RecordSource source) {
     var members = new TreeMap<MemberId, MemberRecord>();
     for (NamedRecord record : source.records(RecordNames.MEMBERS)) {
@@ -209,7 +210,7 @@ public record Cluster(
     return new Cluster(members, removed, version);
   }
 
-  /// Where the records of a state machine can be read.
+  /// Read access to a state machine's records.
   public interface RecordSource {
     List<NamedRecord> records(Bytes prefix);
 
@@ -230,7 +231,7 @@ public record Cluster(
     return Bytes.utf8(prefix + id.toString());
   }
 
-  /// The part of this that consensus needs.
+  /// The voters and learners, as Raft needs them.
   public Membership membership() {
     return Membership.of(
         ids(members.values().stream().filter(member -> !member.learner()).toList()),
@@ -246,7 +247,7 @@ public record Cluster(
     return members.values().stream().filter(member -> !member.learner()).toList();
   }
 
-  /// Asked with every batch, so it makes nothing.
+  /// Called for every batch, so it does not allocate.
   public boolean isVoter(MemberId id) {
     MemberRecord member = members.get(id);
     return member != null && !member.learner();

@@ -29,11 +29,11 @@ public final class EntryApplier {
     this.cluster = cluster;
   }
 
-  /// What a batch brought.
+  /// The result of a batch.
   ///
   /// @param answers one for each entry
-  /// @param report what agreement must be told before anybody is answered; null if it is enough to
-  ///   tell it the index
+  /// @param report must reach the replica before any caller is answered; null if the applied index
+  ///   is enough
   public record Batch(Applied applied, List<Answer> answers, @Nullable AppliedReport report) {}
 
   /// The members as of the last batch.
@@ -41,19 +41,19 @@ public final class EntryApplier {
     return cluster;
   }
 
-  /// A view of the present state, owned by the caller.
+  /// Returns a view of the current state. The caller must close it.
   public ReadView view() {
     return kv.view();
   }
 
-  /// Goes on from another state: a snapshot was restored.
+  /// Switches to the state of a restored snapshot.
   public AppliedReport restored(KvStateMachine restored, Cluster members, int featureLevel) {
     kv = restored;
     cluster = members;
     return new AppliedReport(kv.appliedIndex(), List.of(), cluster, featureLevel);
   }
 
-  /// Applies entries that follow one another. Whatever they hold, each gets an answer.
+  /// Applies consecutive entries. Each gets an answer, even a malformed one.
   public Batch apply(List<Entry> entries) {
     var pass = new Pass();
     var committed = new ArrayList<Committed>(entries.size());
@@ -79,16 +79,15 @@ public final class EntryApplier {
     return new Batch(applied, answers, report);
   }
 
-  /// One look at the entries of a batch before the state machine gets them: what they say of
-  /// members is followed here, and each answer shows the members as of its own entry, however the
-  /// log was cut into batches.
+  /// A pass over a batch before the state machine applies it. It tracks changes to the members, so
+  /// each answer shows the members as of its own entry, regardless of batch boundaries.
   private final class Pass {
     final List<MembershipChange> changes = new ArrayList<>();
 
-    /// By index, those that the state machine can't give.
+    /// The answers that do not come from the state machine, by index.
     final Map<Long, Answer> answers = new HashMap<>();
 
-    /// Whether agreement must be told.
+    /// Whether the replica needs an [AppliedReport].
     boolean telling;
 
     Committed read(Entry entry) {
@@ -106,7 +105,7 @@ public final class EntryApplier {
       return new Committed.RecordsEntry(entry.index(), entry.term(), records);
     }
 
-    /// Follows a command about members; false if it can't be true, and so must have no effect.
+    /// Tracks a command about members. Returns false if it is invalid and must have no effect.
     private boolean maybeFollow(byte[] data) {
       if (!(CommandCodec.read(data) instanceof CommandCodec.Content.Sound(Command command))) {
         return true;
@@ -147,7 +146,7 @@ public final class EntryApplier {
     }
   }
 
-  /// Whether a command says who the members are, or what they can do.
+  /// Whether a command changes member attributes, the cluster version or the feature level.
   private static boolean isOfMembers(byte[] data) {
     CommandCodec.Kind kind = CommandCodec.maybeKind(data);
     return kind == CommandCodec.Kind.MEMBER_ATTRIBUTES

@@ -12,19 +12,19 @@ import java.util.TreeSet;
 /// are appended to its log and need no quorum.
 public final class ForceNewCluster {
 
-  /// No request of a client.
+  /// These entries belong to no client request.
   private static final long REQUEST_ID = 0;
 
   private static final int MAX_LEARNERS = 0;
 
   private ForceNewCluster() {}
 
-  /// What to write.
+  /// Returns the entries to append.
   ///
   /// @param cluster the members as of some entry
-  /// @param since the entries behind that one; those that change no members may be left out
-  /// @param last the end of the log, with the term that the new entries are of
-  /// @return nothing if there are no others
+  /// @param since the entries after that one; only membership changes are needed
+  /// @param last the end of the log, with the term for the new entries
+  /// @return an empty list if there are no other members
   public static List<Entry> of(
       MemberId self, Cluster cluster, List<Entry> since, LogPosition last) {
     var others = new TreeSet<>(cluster.members().keySet());

@@ -6,13 +6,13 @@ import java.util.TreeMap;
 
 /// Drops duplicates of forwarded messages, whose commands would otherwise be applied twice.
 final class ForwardDeduplicator {
-  /// Lives of a peer that are remembered: messages of an earlier one are long gone.
+  /// How many sessions (processes) are remembered per peer. Messages from older ones are long gone.
   private static final int MAX_SESSIONS = 8;
 
   /// Peer → session → the highest number seen, the latest session last.
   private final TreeMap<MemberId, LinkedHashMap<Long, Long>> lastSeen = new TreeMap<>();
 
-  /// Whether this is the first time; lower numbers than one seen in its session count as doubled.
+  /// Whether the message is new. A number at or below the session's highest counts as a duplicate.
   boolean isFirst(MemberId from, long session, long sequence) {
     LinkedHashMap<Long, Long> sessions = lastSeen.computeIfAbsent(from, _ -> new LinkedHashMap<>());
     Long highest = sessions.get(session);

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The bytes of member records and of what travels in a membership entry beside the change itself.
+/// Encodes member records and the context of membership entries.
 ///
 /// ```
 /// member:  format (1) | id (8) | learner (1) | peer URLs
@@ -23,7 +23,7 @@ final class MemberCodec {
 
   private MemberCodec() {}
 
-  /// A membership entry read back: who asked, and for what.
+  /// A decoded membership entry.
   record Asked(long requestId, int maxLearners, MembershipRequest request) {}
 
   static byte[] encodeMember(MemberRecord member) {
@@ -46,7 +46,7 @@ final class MemberCodec {
         });
   }
 
-  /// The change that consensus sees for a request.
+  /// Converts a request to Raft's membership change.
   static MembershipChange change(long requestId, int maxLearners, MembershipRequest request) {
     return switch (request) {
       case MembershipRequest.Add(MemberId id, List<String> urls, boolean learner) -> {
@@ -64,7 +64,7 @@ final class MemberCodec {
     };
   }
 
-  /// Reads a membership entry, whoever wrote it; null if it is none.
+  /// Decodes an untrusted membership entry; null if it is malformed.
   static @Nullable Asked maybeAsked(byte[] entry) {
     try {
       return asked(MembershipChange.decode(entry));
@@ -73,7 +73,7 @@ final class MemberCodec {
     }
   }
 
-  /// The request behind a change.
+  /// Decodes the request in a change.
   static Asked asked(MembershipChange change) {
     return read(
         change.context(),

@@ -17,8 +17,8 @@ public record MemberRecord(
   /// What a member publishes about itself through the log, each time it starts.
   ///
   /// @param name never empty once published
-  /// @param apiVersion the etcd API it speaks; empty in records of before that was published
-  /// @param featureLevel the highest feature level that it knows and agrees to
+  /// @param apiVersion the etcd API it speaks; empty in older records
+  /// @param featureLevel the highest feature level that it supports and allows
   public record Attributes(
       String name, List<String> clientUrls, String apiVersion, int featureLevel) {
     public static final Attributes UNPUBLISHED = new Attributes("", List.of(), "", 0);
@@ -28,7 +28,7 @@ public record MemberRecord(
     }
   }
 
-  /// Whether the member has ever published itself; not whether it lives.
+  /// Whether the member has ever published its attributes. It may not be running now.
   public boolean started() {
     return !attributes.name().isEmpty();
   }

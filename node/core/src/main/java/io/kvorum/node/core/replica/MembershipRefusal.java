@@ -8,16 +8,16 @@ public enum MembershipRefusal {
   MEMBER_EXISTS,
   /// One of the URLs belongs to a member already.
   PEER_URL_EXISTS,
-  /// As many learners as allowed are there.
+  /// The cluster already has the maximum number of learners.
   TOO_MANY_LEARNERS,
-  /// Promotion of a member that votes already.
+  /// The member to promote is already a voter.
   NOT_LEARNER,
   /// The learner's log is too far behind the leader's.
   LEARNER_NOT_READY,
-  /// The members that ever started would be no quorum afterwards.
+  /// The started members would not form a quorum after the change.
   NOT_ENOUGH_STARTED,
-  /// The members in contact would be no quorum afterwards.
+  /// The connected members would not form a quorum after the change.
   UNHEALTHY,
-  /// Only the leader can judge a promotion.
+  /// Only the leader can decide on a promotion.
   NOT_LEADER
 }

@@ -7,21 +7,21 @@ import java.util.List;
 public sealed interface MembershipRequest {
   MemberId member();
 
-  /// Adds a member. Its id is made by the member that takes the request, since it depends on the
-  /// time.
+  /// Adds a member. The member that receives the request generates the id, because the id depends
+  /// on the time.
   record Add(MemberId member, List<String> peerUrls, boolean learner) implements MembershipRequest {
     public Add {
       peerUrls = List.copyOf(peerUrls);
     }
   }
 
-  /// Gives a learner its vote.
+  /// Promotes a learner to a voter.
   record Promote(MemberId member) implements MembershipRequest {}
 
-  /// Takes a member out permanently.
+  /// Removes a member permanently.
   record Remove(MemberId member) implements MembershipRequest {}
 
-  /// Changes the peer URLs of a member and nothing else: a learner stays one, a name stays.
+  /// Changes only a member's peer URLs. Its name and learner status are kept.
   record UpdatePeerUrls(MemberId member, List<String> peerUrls) implements MembershipRequest {
     public UpdatePeerUrls {
       peerUrls = List.copyOf(peerUrls);

@@ -21,7 +21,7 @@ final class PeerContacts {
     termKeepers.remove(peer);
   }
 
-  /// Whether it proposes what is forwarded to it in the term that is named, or not at all.
+  /// Whether the peer proposes forwarded commands only in the term that the message names.
   boolean keepsTerms(MemberId peer) {
     return termKeepers.contains(peer);
   }
@@ -30,7 +30,7 @@ final class PeerContacts {
     return since.containsKey(peer);
   }
 
-  /// Whether the connection stood already at that tick and has held.
+  /// Whether the peer has been connected without a break since that tick.
   boolean heldSince(MemberId peer, long tick) {
     Long start = since.get(peer);
     return start != null && start <= tick;

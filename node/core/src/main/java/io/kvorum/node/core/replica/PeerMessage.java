@@ -5,19 +5,19 @@ import java.util.List;
 
 /// A message between members.
 public sealed interface PeerMessage {
-  /// A message of consensus.
+  /// A Raft message.
   record Consensus(Message message) implements PeerMessage {}
 
-  /// Commands that a follower passes to the leader of a term. They are proposed in that term or not
-  /// at all: once an entry of a later one is committed, the sender knows which of them are lost,
-  /// and may send those again.
+  /// Commands that a follower forwards to the leader of a term. They are proposed in that term or
+  /// not at all. Once an entry of a later term is committed, the sender knows which are lost and
+  /// may resend them.
   ///
-  /// @param session one process of the sender
-  /// @param sequence counts up within the session: a doubled message is known by it
+  /// @param session identifies the sender's process
+  /// @param sequence increases within the session, to detect duplicates
   record Forward(long session, long sequence, long term, List<byte[]> commands)
       implements PeerMessage {}
 
-  /// An encoded membership change that a follower passes to the leader of a term, likewise.
+  /// Like [Forward], for an encoded membership change.
   @SuppressWarnings("ArrayRecordComponent")
   record ForwardMembership(long session, long sequence, long term, byte[] change)
       implements PeerMessage {
@@ -29,11 +29,11 @@ public sealed interface PeerMessage {
     }
   }
 
-  /// The receiver of these, as forwarded under this number, was not the leader and has not proposed
-  /// them; they may be sent again. A doubled or late one says nothing of a later number.
+  /// The receiver of the forwarded message `sequence` was not the leader and did not propose these
+  /// requests, so they may be resent. A duplicate or late reply does not apply to a later message.
   record NotProposed(long sequence, List<Long> requestIds) implements PeerMessage {}
 
-  /// The receiver's membership change does not fit the cluster as the leader has it.
+  /// The leader refuses a forwarded membership change as invalid.
   record ChangeRefused(long requestId, MembershipRefusal reason) implements PeerMessage {}
 
   /// The snapshot that the leader offered could not be fetched.

@@ -7,7 +7,7 @@ import io.kvorum.node.core.raft.MemberId;
 public interface PeerSender {
   void send(MemberId to, PeerMessage message);
 
-  /// A snapshot was offered to this member: a fetch of it may still be going on. Told by the way
-  /// the content travels; a leader gives up on an offer that nobody follows.
+  /// Whether the peer may still be fetching a snapshot that it was offered. The leader abandons an
+  /// offer that is not being fetched.
   boolean transfersSnapshotTo(MemberId peer);
 }

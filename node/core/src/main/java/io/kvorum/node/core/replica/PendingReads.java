@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 /// Reads that arrive in one tick share a deadline. Reads that are waiting when a round starts share
 /// the round.
 final class PendingReads {
-  /// More rounds cost messages, fewer make a reader wait for the round before its own.
+  /// More concurrent rounds cost messages; fewer make a reader wait for the previous round.
   private static final int MAX_IN_FLIGHT = 2;
 
   private final ArrayDeque<Batch> waiting = new ArrayDeque<>();
@@ -36,7 +36,7 @@ final class PendingReads {
     readers++;
   }
 
-  /// How many readers are anywhere here.
+  /// The number of pending readers in all phases.
   int size() {
     return readers;
   }
@@ -45,13 +45,13 @@ final class PendingReads {
     return !waiting.isEmpty() && inFlight.size() < MAX_IN_FLIGHT;
   }
 
-  /// All who wait now are in this round.
+  /// Starts a round for all waiting readers.
   void start(long contextId) {
     inFlight.put(contextId, new ArrayList<>(waiting));
     waiting.clear();
   }
 
-  /// The round will not be answered: its readers wait again, before those who came later.
+  /// The round was dropped. Its readers return to the front of the queue.
   void dropped(long contextId) {
     List<Batch> batches = inFlight.remove(contextId);
     if (batches != null) {
@@ -59,7 +59,7 @@ final class PendingReads {
     }
   }
 
-  /// State that has applied the index answers the round. Later rounds have higher indexes.
+  /// The round's readers may read once this index is applied. Later rounds have higher indexes.
   void confirmed(long contextId, long index) {
     List<Batch> batches = inFlight.remove(contextId);
     if (batches != null) {
@@ -67,7 +67,7 @@ final class PendingReads {
     }
   }
 
-  /// Takes out the readers whose index is at or below this one.
+  /// Removes and returns the readers whose index is at or below this one.
   List<Caller> takeUpTo(long index) {
     if (confirmed.isEmpty() || confirmed.getFirst().index > index) {
       return List.of();
@@ -80,7 +80,7 @@ final class PendingReads {
     return callers;
   }
 
-  /// Takes out the readers whose deadline has come.
+  /// Removes and returns the readers whose deadline has passed.
   List<Caller> takeExpired(long tick) {
     if (readers == 0) {
       return List.of();

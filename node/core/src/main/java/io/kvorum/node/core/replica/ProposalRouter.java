@@ -219,7 +219,7 @@ final class ProposalRouter {
     }
   }
 
-  /// The term of the entry that a forwarded proposal becomes, if it becomes one.
+  /// The term of the entry that a forwarded proposal may become.
   private long termAt(MemberId leader, long term) {
     return contacts.keepsTerms(leader) ? term : Waiting.UNKNOWN;
   }

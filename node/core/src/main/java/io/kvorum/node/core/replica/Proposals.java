@@ -15,16 +15,16 @@ final class Proposals {
   private final LinkedHashMap<Long, Waiting> own = new LinkedHashMap<>();
   private final ArrayDeque<Waiting> commands = new ArrayDeque<>();
 
-  /// What the proposals of this member's callers hold.
+  /// The total size of the local callers' proposals.
   private long ownBytes;
 
   private final ArrayDeque<Waiting> changes = new ArrayDeque<>();
 
-  /// A proposal on its way.
+  /// A pending proposal.
   static final class Waiting {
     static final long UNPROPOSED = 0;
 
-    /// Nobody here can tell: it may become an entry of any term, or be committed already.
+    /// The term is unknown: the proposal may become an entry of any term, or be committed already.
     static final long UNKNOWN = Long.MAX_VALUE;
 
     final long id;
@@ -37,13 +37,14 @@ final class Proposals {
     final long arrived;
     final long deadline;
 
-    /// Who waits for it: a caller here, or the member that forwarded it.
+    /// A local caller, or the member that forwarded the proposal.
     final Origin origin;
 
     /// The term of the entry that it may have become in some log, or [#UNPROPOSED] or [#UNKNOWN].
     long proposedIn = UNPROPOSED;
 
-    /// The number under which it was forwarded, unless it was proposed here since; 0 for none.
+    /// The sequence number of the message that forwarded it; 0 if none, or if it was proposed
+    /// locally since.
     long forwardedAs;
 
     boolean done;
@@ -69,10 +70,10 @@ final class Proposals {
       return proposedIn != UNPROPOSED;
     }
 
-    /// It is, or will be, an entry of this term, or none.
+    /// Records that the proposal becomes an entry of this term or none at all.
     ///
-    /// @param term or [#UNKNOWN]
-    /// @param number that of the message which takes it to the leader; 0 if this member leads
+    /// @param term the term, or [#UNKNOWN]
+    /// @param number the sequence number of the forwarding message; 0 if this member is the leader
     void proposed(long term, long number) {
       proposedIn = term;
       forwardedAs = number;
@@ -84,18 +85,18 @@ final class Proposals {
     /// A caller of this member.
     record Here(Caller caller) implements Origin {}
 
-    /// A member that took this one for the leader.
+    /// A member that forwarded it, believing this member to be the leader.
     ///
-    /// @param sequence the number under which it came
+    /// @param sequence the sequence number of its message
     record Peer(MemberId from, long sequence) implements Origin {}
   }
 
-  /// How many callers of this member wait.
+  /// The number of waiting local callers.
   int size() {
     return own.size();
   }
 
-  /// What they hold, in bytes.
+  /// The total size of their proposals.
   long bytes() {
     return ownBytes;
   }
@@ -108,7 +109,8 @@ final class Proposals {
     queue(waiting).addLast(waiting);
   }
 
-  /// Was sent under this number to a leader that was none: it goes again, before what came later.
+  /// Requeues a proposal at the front, because the receiver of message `forwardedAs` was not the
+  /// leader.
   void again(long id, long forwardedAs) {
     Waiting waiting = own.get(id);
     if (waiting != null && waiting.isProposed() && waiting.forwardedAs == forwardedAs) {
@@ -121,9 +123,8 @@ final class Proposals {
     queue(waiting).addFirst(waiting);
   }
 
-  /// An entry of this term is committed, and all before it were taken out: what was proposed in an
-  /// earlier term and is still here is in no log that counts, and never will be. It goes again,
-  /// before what came later.
+  /// Requeues the proposals of earlier terms at the front. An entry of `term` is committed and all
+  /// entries before it are dispatched, so those proposals can never be committed.
   void lostBefore(long term) {
     for (Waiting waiting : own.sequencedValues().reversed()) {
       if (waiting.isProposed() && waiting.proposedIn < term) {
@@ -132,7 +133,7 @@ final class Proposals {
     }
   }
 
-  /// Entries are committed that nobody here will see: whatever was proposed may be among them.
+  /// A snapshot has skipped committed entries, so any proposed request may be among them.
   void loseSight() {
     for (Waiting waiting : own.values()) {
       if (waiting.isProposed()) {
@@ -159,7 +160,7 @@ final class Proposals {
     return commands.isEmpty() && changes.isEmpty();
   }
 
-  /// Takes out who waits for the entry with this id, if it is somebody here.
+  /// Removes the proposal with this id and returns its local caller, if any.
   @Nullable Caller take(long id) {
     Waiting waiting = own.remove(id);
     if (waiting == null) {
@@ -170,7 +171,7 @@ final class Proposals {
     return waiting.origin instanceof Origin.Here(Caller caller) ? caller : null;
   }
 
-  /// Takes out what arrived so long ago that its deadline has come.
+  /// Removes the proposals whose deadline has passed.
   void takeExpired(long tick, Consumer<Waiting> expired) {
     Iterator<Waiting> oldest = own.values().iterator();
     while (oldest.hasNext()) {
@@ -193,7 +194,7 @@ final class Proposals {
     }
   }
 
-  /// Takes out everybody.
+  /// Removes all proposals and returns their local callers.
   List<Caller> takeAll() {
     var callers = new ArrayList<Caller>();
     for (Waiting waiting : own.values()) {

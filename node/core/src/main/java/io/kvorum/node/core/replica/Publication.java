@@ -33,7 +33,7 @@ final class Publication {
     return attributes;
   }
 
-  /// Asked at every tick while a leader is known.
+  /// Called at every tick while a leader is known.
   Step next(Cluster cluster) {
     if (state != State.DUE || cluster.maybeMember(self).isEmpty()) {
       return Step.NOTHING;
@@ -42,7 +42,7 @@ final class Publication {
     return isRecorded(cluster) ? Step.READ : Step.PROPOSE;
   }
 
-  /// A step has ended; if it came to nothing it is due again.
+  /// Handles a step's answer. A step that failed is retried.
   void ended(Answer answer, Cluster cluster) {
     if (state == State.UNDER_WAY) {
       boolean stands = isRecorded(cluster) && !(answer instanceof Answer.Refused);
@@ -57,7 +57,7 @@ final class Publication {
         .isPresent();
   }
 
-  /// Whether the member is ready now, for the first time.
+  /// Returns true once, when the member becomes ready.
   boolean becomesReady(Cluster cluster) {
     boolean ready = state == State.STANDS && !cluster.version().isEmpty();
     if (ready) {

@@ -15,7 +15,7 @@ final class ReconfigurationRules {
   private final MemberId self;
   private final Contacts contacts;
 
-  /// What the asking member knows of connections.
+  /// The state of this member's connections.
   interface Contacts {
     /// Connected for at least the health interval.
     boolean held(MemberId member);
@@ -40,7 +40,8 @@ final class ReconfigurationRules {
     };
   }
 
-  /// A learner has no vote: the quorum stays as it is. (etcd lets it wait as voters do.)
+  /// Adding a learner does not change the quorum, so it is always allowed. (etcd checks learners
+  /// like voters.)
   private Optional<MembershipRefusal> adding(MembershipRequest.Add add) {
     int voters = cluster.voters().size();
     if (add.learner() || voters == 1) {
@@ -97,7 +98,7 @@ final class ReconfigurationRules {
     return voters / 2 + 1;
   }
 
-  /// Whether a learner's log is near enough to the leader's for it to vote: 90 % of its length.
+  /// Whether a learner has caught up enough to be promoted: to 90 % of the leader's index.
   static boolean isReady(long learnerMatch, long leaderMatch) {
     return learnerMatch >= leaderMatch * 0.9;
   }

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// If an entry of a later term is committed first, the command is known to be lost and is proposed
 /// again. If neither happens before the deadline, the caller is told that the outcome is unknown.
 public final class Replica {
-  /// One advance carries out at most so many Readies, so that new inputs are not kept waiting.
+  /// The limit on Readies per advance, so that new inputs do not wait long.
   private static final int MAX_READIES = 16;
 
   /// How often a leader checks for abandoned snapshot transfers, in election timeouts.
@@ -90,7 +90,7 @@ public final class Replica {
   /// The highest index handed to the apply stage.
   private long dispatched;
 
-  /// The term of the entry there.
+  /// The term of the entry at `dispatched`.
   private long dispatchedTerm;
 
   /// Whether something during the last advance unblocked requests that it had left waiting.
@@ -99,24 +99,24 @@ public final class Replica {
   /// Messages that wait until a Ready is durable.
   private record Unsent(long number, List<Envelope> messages) {}
 
-  /// A request of the replica itself. Who answers one on another thread gives the answer back by
-  /// [#ownAnswer].
+  /// The caller of the replica's own requests. Another thread that answers one must route the
+  /// answer back to [#ownAnswer].
   public record OwnRequest(Purpose purpose) implements Caller {
-    /// What for.
+    /// The reason for the request.
     public enum Purpose {
       PUBLISH,
       DUTY
     }
   }
 
-  /// What a replica starts with.
+  /// A replica's initial state.
   ///
   /// @param applied the index that the state machine has applied
   /// @param attributes what this member publishes
   public record Start(
       Cluster cluster, long applied, int featureLevel, MemberRecord.Attributes attributes) {}
 
-  /// What a replica acts on.
+  /// The replica's outputs.
   public record Ports(Stages stages, PeerSender outbox, Answers answers, ReplicaEvents events) {}
 
   public Replica(ReplicaConfig config, Raft raft, RequestIds ids, Start start, Ports ports) {
@@ -143,7 +143,7 @@ public final class Replica {
 
   // ---- Inputs
 
-  /// Takes a request.
+  /// Accepts a request. It is answered exactly once.
   public void accept(Request request) {
     if (stopped) {
       answer(request.caller(), new Answer.Stopped());
@@ -206,7 +206,7 @@ public final class Replica {
     }
   }
 
-  /// A message of another member has arrived.
+  /// Handles a message from another member.
   public void receive(MemberId from, PeerMessage message) {
     if (stopped) {
       return;
@@ -236,9 +236,9 @@ public final class Replica {
     }
   }
 
-  /// The content of an offered snapshot is here, complete and checked.
+  /// An offered snapshot was fetched completely and verified.
   ///
-  /// @param content what it truly holds: at least what was offered
+  /// @param content its actual position and membership, at least as new as the offer
   public void snapshotFetched(SnapshotOffer offer, Snapshot content) {
     fetching = null;
     if (!stopped) {
@@ -259,8 +259,8 @@ public final class Replica {
     raft.synced(readyNumber);
   }
 
-  /// The apply stage has come to this index, and all up to it that [#applied(AppliedReport)] must
-  /// tell has been told.
+  /// The apply stage has reached this index. All reports up to it must already have been passed to
+  /// [#applied(AppliedReport)].
   public void applied(long index) {
     if (index > applied) {
       Invariant.check(index <= dispatched, "applied is not ahead of committed", index, dispatched);
@@ -270,7 +270,8 @@ public final class Replica {
     }
   }
 
-  /// The apply stage has applied entries that change who the members are or what they can do.
+  /// The apply stage has applied entries that change the members, their attributes or the cluster's
+  /// versions.
   public void applied(AppliedReport report) {
     for (MembershipChange change : report.changes()) {
       raft.applyMembership(change);
@@ -290,8 +291,8 @@ public final class Replica {
     }
   }
 
-  /// The state is durable up to this index: the log may be cut there, but for what slow followers
-  /// may still ask for.
+  /// The state is durable up to this index. The log may be compacted there, except for the entries
+  /// kept for slow followers.
   public void flushed(long index) {
     long cut = Math.min(index, applied - config.catchUpEntries());
     if (cut > lastCut && !(raft.isLeader() && isSnapshotUnderWay())) {
@@ -305,10 +306,10 @@ public final class Replica {
         .anyMatch(id -> !id.equals(config.self()) && outbox.transfersSnapshotTo(id));
   }
 
-  /// A connection to a member stands.
+  /// A connection to a member is established.
   ///
-  /// @param keepsTerms whether the member proposes what is forwarded to it in the term that is
-  ///   named, or not at all; earlier versions propose it in any
+  /// @param keepsTerms whether the member proposes forwarded commands only in the term that the
+  ///   message names; earlier versions propose them in any term
   public void connected(MemberId peer, boolean keepsTerms) {
     contacts.connected(peer, keepsTerms, tick);
     if (hastensElection && isConnectedToQuorumSince(tick)) {
@@ -317,7 +318,7 @@ public final class Replica {
     }
   }
 
-  /// No connection to a member stands any more.
+  /// The last connection to a member has closed.
   public void disconnected(MemberId peer) {
     contacts.disconnected(peer);
     peerUnreachable(peer);
@@ -330,7 +331,7 @@ public final class Replica {
     }
   }
 
-  /// Time passes.
+  /// Advances the clock by one tick.
   public void tick() {
     if (stopped) {
       return;
@@ -425,7 +426,7 @@ public final class Replica {
     }
   }
 
-  /// Refuses everything from now on, and answers everybody who waits.
+  /// Refuses all further requests, and answers the pending ones with `Stopped`.
   public void stop() {
     stopped = true;
     answerAll(proposals.takeAll(), new Answer.Stopped());
@@ -433,8 +434,8 @@ public final class Replica {
     transfers.stop();
   }
 
-  /// Hands leadership to the member most likely to take it quickly, if this one leads and there is
-  /// one; tells whether a transfer is under way.
+  /// If this member is the leader, transfers leadership to the best successor. Returns whether a
+  /// transfer has started.
   public boolean maybeHandOver() {
     return raft.isLeader()
         && raft.bestSuccessor()
@@ -561,8 +562,8 @@ public final class Replica {
     };
   }
 
-  /// Confirmed readers go on at once if their index is applied, and through the apply stage if it
-  /// is on its way there; the others wait for the commit.
+  /// Releases confirmed readers: at once if their index is applied, and through the apply stage if
+  /// it is dispatched. The others wait for the commit.
   private void releaseReads() {
     answerAll(reads.takeUpTo(applied), new Answer.ReadReady());
     List<Caller> behindApply = reads.takeUpTo(dispatched);
@@ -585,7 +586,7 @@ public final class Replica {
     }
   }
 
-  /// The answer to a request of the replica itself.
+  /// Handles the answer to one of the replica's own requests.
   public void ownAnswer(OwnRequest own, Answer answer) {
     switch (own.purpose()) {
       case DUTY -> upgradeUnderWay = false;
@@ -604,10 +605,10 @@ public final class Replica {
 
   // ---- Queries
 
-  /// Whether this member leads alone and so can read without asking anybody: it is the only member,
-  /// and its state holds an entry of its term, hence everything acknowledged before. A learner
-  /// beside it would spoil that: it may apply a write, and answer who asked for it, before its
-  /// leader does. So may a member that was just removed, with what it knew to be committed.
+  /// Whether this member can serve linearizable reads without a ReadIndex round. It must be the
+  /// leader and the only member, and have applied an entry of its term. Even a learner rules this
+  /// out: it may apply and acknowledge a write before the leader does. A member that was just
+  /// removed may do the same for entries that it knew to be committed.
   public boolean readsAlone() {
     return leadership.role() == RoleName.LEADER
         && raft.isLeader()

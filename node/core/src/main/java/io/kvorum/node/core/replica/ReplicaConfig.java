@@ -6,16 +6,16 @@ import io.kvorum.node.core.raft.MemberId;
 ///
 /// @param requestTicks how long a request may wait
 /// @param electionTicks shortest election timeout
-/// @param hastensFirstElection whether a member that has just started and reaches a majority waits
-///   less for a leader than one that has lost its own
-/// @param healthTicks how long a connection must have held to count as healthy
-/// @param maxPendingRequests requests that may wait at once
-/// @param maxPendingBytes what they may hold together
+/// @param hastensFirstElection whether a newly started member that reaches a majority shortens its
+///   first election timeout
+/// @param healthTicks how long a connection must have lasted to count as healthy
+/// @param maxPendingRequests the most pending requests
+/// @param maxPendingBytes the limit for their total size
 /// @param maxUnapplied entries that may be committed and not yet applied before requests are
 ///   refused
 /// @param maxLearners learners the cluster may have
 /// @param strictReconfiguration whether dangerous membership changes are refused
-/// @param catchUpEntries entries kept in the log behind the applied index, for followers a bit slow
+/// @param catchUpEntries entries kept in the log before the applied index, for slow followers
 public record ReplicaConfig(
     MemberId self,
     int requestTicks,

@@ -10,7 +10,7 @@ public sealed interface Request {
   ///
   /// @param id unique among all requests of all members, see [RequestIds]
   /// @param onlyInTerm if not 0: propose only while this member leads in that term, and never
-  ///   forward. What a leader decides on its own must not take effect after it was deposed
+  ///   forward. A leader's own decisions must not take effect after it is deposed
   @SuppressWarnings("ArrayRecordComponent")
   record Proposal(long id, byte[] command, long onlyInTerm, Caller caller) implements Request {
     public static Proposal of(long id, byte[] command, Caller caller) {
@@ -24,6 +24,6 @@ public sealed interface Request {
   /// A membership change, checked here before it is proposed.
   record ChangeMembership(long id, MembershipRequest what, Caller caller) implements Request {}
 
-  /// Hands leadership over.
+  /// Transfers leadership.
   record MoveLeadership(MemberId target, Caller caller) implements Request {}
 }

@@ -7,7 +7,7 @@ public interface Stages {
 
   void apply(ApplyWork work);
 
-  /// A snapshot of the leader is to be fetched; [Replica#snapshotFetched] or
-  /// [Replica#snapshotFailed] tells the end. A second offer while a fetch runs is dropped.
+  /// Fetches the leader's snapshot, then calls [Replica#snapshotFetched] or
+  /// [Replica#snapshotFailed]. An offer that arrives during a fetch is dropped.
   void fetch(SnapshotOffer offer);
 }

@@ -10,9 +10,9 @@ import java.util.Optional;
 final class VersionUpgrades {
   private VersionUpgrades() {}
 
-  /// The next command that is due, if there is one. Both levels only rise, and beyond the first
-  /// version they rise only once every member has published what it can do. Whatever the log says
-  /// of the members, none proposes a feature level that it does not know itself.
+  /// Returns the next command that is due, if any. Version and feature level only rise. Except for
+  /// the first version, they rise only once every member has published what it supports. A leader
+  /// never proposes a feature level that it does not support itself.
   static Optional<Command> next(Cluster cluster, int featureLevel) {
     var published =
         cluster.members().values().stream()
@@ -42,7 +42,7 @@ final class VersionUpgrades {
         : Optional.empty();
   }
 
-  /// Major and minor of an API version; what can't be read counts as 0.0.
+  /// Major and minor of an API version; an unparsable one counts as 0.0.
   private record ApiVersion(int major, int minor) implements Comparable<ApiVersion> {
     static ApiVersion parse(String text) {
       String[] parts = text.split("\\.", 3);

@@ -14,7 +14,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The log of this member in a folder, with the thread that prepares segments ahead of need.
+/// The member's log in a directory, with the thread that prepares segments in advance.
 ///
 /// The log itself is closed by the thread that writes it, after `stopMaintenance`; `close` does
 /// both for a program that has no such thread.
@@ -25,11 +25,11 @@ public final class DiskLog implements AutoCloseable {
   /// How long to wait for space on a full disk before the next segment is tried again.
   private static final long FULL_DISK_RETRY_SECONDS = 10;
 
-  /// How long the maintenance of a recovered log waits for the member's start to be over, unless
-  /// the log asks for it before.
+  /// The delay before a recovered log's first maintenance, so that the member can finish starting.
+  /// The log may request maintenance earlier.
   private static final long START_SECONDS = 5;
 
-  /// A new log has nothing to clear away, and an idle member never needs a spare segment's zeroes.
+  /// A new log has nothing to clean up, and an idle member never needs a zero-filled spare segment.
   private static final long UNTIL_ASKED = Long.MAX_VALUE;
 
   private static final long STOP_TIMEOUT_MILLIS = 10_000;
@@ -39,12 +39,12 @@ public final class DiskLog implements AutoCloseable {
   private final Thread thread;
   private volatile boolean stopping;
 
-  /// Whether the folder holds a log, be it damaged.
+  /// Whether the directory holds a log, even a damaged one.
   public static boolean isIn(Path folder) {
     return Log.isIn(new SegmentFolder(folder));
   }
 
-  /// Makes a log that begins behind the position.
+  /// Creates a log that begins after `start`.
   public static DiskLog create(
       Path folder, LogOptions options, LogIdentity identity, LogPosition start) {
     long salt = new SecureRandom().nextLong();
@@ -100,7 +100,7 @@ public final class DiskLog implements AutoCloseable {
     }
   }
 
-  /// Waits until there is work, or so long.
+  /// Waits until there is work or the time has passed.
   private void awaitWork(long seconds) {
     try {
       boolean _ = work.tryAcquire(seconds, TimeUnit.SECONDS);
@@ -109,7 +109,7 @@ public final class DiskLog implements AutoCloseable {
     }
   }
 
-  /// Ends the maintenance; the log may be closed then.
+  /// Stops the maintenance thread. The log may be closed afterwards.
   public void stopMaintenance() {
     stopping = true;
     work.release();

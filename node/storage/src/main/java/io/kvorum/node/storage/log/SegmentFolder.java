@@ -26,17 +26,17 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/// A folder of the file system. Threads that use its files must not be interrupted: Java closes the
-/// file under a thread that is.
+/// A directory of the file system. Threads that use its files must not be interrupted, because an
+/// interrupt closes the `FileChannel`.
 public final class SegmentFolder implements SegmentFiles {
 
-  /// The log holds all keys and the hashes of passwords, and its folder may be open to others.
+  /// The log holds all keys and password hashes, and other users may have access to its directory.
   private static final FileAttribute<Set<PosixFilePermission>> PRIVATE =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
   private final Path folder;
 
-  /// The folder must exist.
+  /// The directory must exist.
   public SegmentFolder(Path folder) {
     this.folder = folder;
   }
@@ -112,7 +112,7 @@ public final class SegmentFolder implements SegmentFiles {
   private static final class OpenFile implements SegmentFile {
     private final FileChannel channel;
 
-    /// Changed by a renaming, while another thread may read it for a message.
+    /// Volatile, because a rename changes it while another thread may read it for a message.
     private volatile Path path;
 
     OpenFile(Path path, FileChannel channel) {
@@ -211,7 +211,7 @@ public final class SegmentFolder implements SegmentFiles {
     return new DiskFailedException(operation, path.toString(), reason, e);
   }
 
-  /// Java has no type for a full disk; the text is the C library's.
+  /// Java has no exception type for a full disk, so this matches the C library's message.
   private static boolean isFull(IOException e) {
     String text = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
     return text.contains("no space left") || text.contains("quota exceeded");

@@ -7,8 +7,8 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/// A batch that is written in RocksDB's own format for batches, the one of its write-ahead log, so
-/// that a whole batch crosses into native code at once and not row by row.
+/// A batch in RocksDB's own `WriteBatch` format, so that it takes one native call instead of one
+/// per row.
 ///
 /// ```
 /// sequence number, left 0 (8) | number of changes, little-endian (4) | changes
@@ -30,7 +30,7 @@ final class RocksBatch implements KvStore.Batch {
   private int size = HEADER_BYTES;
   private int changes;
 
-  /// @param familyIds the column family of each space, by its place in the enum
+  /// @param familyIds the column family of each space, by ordinal
   RocksBatch(int[] familyIds) {
     this.familyIds = familyIds;
   }

@@ -11,12 +11,11 @@ import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
 
-/// RocksDB's native code.
+/// Loads RocksDB's native library.
 ///
-/// Launcher, Debian package and image have it in a file beside the jars. Elsewhere it is unpacked
-/// from its jar to a file, which is deleted at once: left to the end of the process it would stay
-/// behind whenever that is killed, and a member that is killed again and again would fill the disk
-/// with copies.
+/// The launcher, the Debian package and the image install it next to the jars. Elsewhere it is
+/// unpacked from its jar to a temporary file, which is deleted right after loading. Deleting it on
+/// exit would leave a copy after every kill, and a crash loop would fill the disk.
 final class RocksLibrary {
   private static final String LIBRARY_PATH = "java.library.path";
 
@@ -24,9 +23,9 @@ final class RocksLibrary {
 
   private RocksLibrary() {}
 
-  /// Loads it, the first time.
+  /// Loads the library unless it is already loaded.
   ///
-  /// @throws UnsatisfiedLinkError if it, or a library that it needs, is not there
+  /// @throws UnsatisfiedLinkError if it, or a library that it needs, is missing
   @SuppressWarnings("restricted") // The launcher lets this program call native code.
   static synchronized void load() {
     if (loaded) {

@@ -21,10 +21,10 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksObject;
 import org.rocksdb.TablePropertiesCollectorFactory;
 
-/// How RocksDB is opened, and the native objects that its options are made of.
+/// RocksDB's options, and the native objects that they own.
 ///
-/// The own log makes entries durable, so RocksDB's is off; what a crash must not do is to bring
-/// back one space without the others, so all of them are flushed together, atomically.
+/// The Raft log makes entries durable, so RocksDB's write-ahead log is off. All spaces are flushed
+/// atomically, so that a crash never restores one without the others.
 final class RocksOptions implements AutoCloseable {
 
   private static final int BLOOM_BITS = 10;
@@ -34,8 +34,8 @@ final class RocksOptions implements AutoCloseable {
   private static final int KEPT_LOG_FILES = 2;
   private static final long LOG_FILE_BYTES = 4 << 20;
 
-  /// A file in which, within so many neighbouring rows, half were deletions is compacted soon:
-  /// otherwise what a compaction of revisions has removed would take disk space for long.
+  /// A file is compacted soon if half of any this many adjacent rows are deletions. Otherwise
+  /// compacted revisions would keep their disk space for a long time.
   private static final long DELETION_WINDOW = 1_024;
 
   private static final long DELETION_TRIGGER = 512;
@@ -74,7 +74,7 @@ final class RocksOptions implements AutoCloseable {
     return space.name().toLowerCase(Locale.ROOT).getBytes(StandardCharsets.UTF_8);
   }
 
-  /// LZ4 costs next to nothing beside the disk; the small spaces are read whole and rarely.
+  /// LZ4 is cheap compared with disk I/O. The small spaces are read whole and rarely.
   private static CompressionType compression(Space space) {
     return switch (space) {
       case LIVE, VERSIONS, HISTORY -> CompressionType.LZ4_COMPRESSION;
@@ -96,7 +96,8 @@ final class RocksOptions implements AutoCloseable {
         .setTargetFileSizeBase(TARGET_FILE_BYTES);
   }
 
-  /// Only this class of options can be told the trigger; a column family's can be made from it.
+  /// Only `Options` has a setter for the trigger, so the column family's options are derived from
+  /// it.
   private Options withDeletionTrigger() {
     TablePropertiesCollectorFactory trigger =
         own(
@@ -107,8 +108,8 @@ final class RocksOptions implements AutoCloseable {
     return options;
   }
 
-  /// Blocks of deleted files leave the cache, or writes alone would fill it. Java has no setter for
-  /// this; the higher the number, the longer RocksDB looks for them.
+  /// Evicts the blocks of deleted files from the cache; otherwise writes alone would fill it. The
+  /// Java API has no setter for this. A higher number makes RocksDB search longer for such blocks.
   private ColumnFamilyOptions uncachingDeletedFiles() {
     var named = new Properties();
     named.setProperty("uncache_aggressiveness", "300");
@@ -120,7 +121,7 @@ final class RocksOptions implements AutoCloseable {
     return object;
   }
 
-  /// What was made last goes first.
+  /// Closes the objects in reverse order of creation.
   @Override
   public void close() {
     owned.reversed().forEach(RocksObject::close);

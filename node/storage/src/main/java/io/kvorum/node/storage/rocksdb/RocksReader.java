@@ -14,7 +14,7 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 
-/// Reads the store at a snapshot, or as it is at each call.
+/// Reads a snapshot of the store, or the newest state at each call.
 final class RocksReader implements KvStore.Snapshot {
 
   private static final byte[] NOTHING = new byte[0];
@@ -23,7 +23,7 @@ final class RocksReader implements KvStore.Snapshot {
   private final @Nullable Snapshot snapshot;
   private final ReadOptions options;
 
-  /// Who still reads; at 0 the native objects are gone.
+  /// The reference count. At 0 the native objects are released.
   private final AtomicInteger holders = new AtomicInteger(1);
 
   private RocksReader(RocksStore store, @Nullable Snapshot snapshot) {
@@ -32,12 +32,12 @@ final class RocksReader implements KvStore.Snapshot {
     options = snapshot == null ? new ReadOptions() : new ReadOptions().setSnapshot(snapshot);
   }
 
-  /// The newest state at each call. Its owner is the store.
+  /// Reads the newest state at each call. The store owns this reader.
   static RocksReader latest(RocksStore store) {
     return new RocksReader(store, null);
   }
 
-  /// Holds the store open until it is closed.
+  /// Reads a snapshot, and keeps the store open until the reader is closed.
   static RocksReader pinned(RocksStore store) {
     store.users().enter();
     return new RocksReader(store, store.db().getSnapshot());
@@ -68,8 +68,7 @@ final class RocksReader implements KvStore.Snapshot {
       var rows = new ArrayList<byte @Nullable []>(keys.size());
       for (int i = 0; i < keys.size(); i++) {
         byte @Nullable [] row = found.get(i);
-        // RocksDB answers null for a row that it cannot read, too. Asked for that row alone, it
-        // fails.
+        // multiGet also returns null for an unreadable row. A single get of that row throws.
         rows.add(row == null ? store.db().get(families[i], options, keys.get(i)) : row);
       }
       return rows;
@@ -92,7 +91,8 @@ final class RocksReader implements KvStore.Snapshot {
     return new RocksCursor(this, space, NOTHING, null, new ReadOptions().setFillCache(false));
   }
 
-  /// Who holds a snapshot is inside already, and finishes even when nobody else is let in any more.
+  /// A snapshot already counts as a user of the store, so its reads finish even while the store is
+  /// closing.
   private void enter() {
     if (snapshot == null) {
       store.users().enter();
@@ -143,10 +143,10 @@ final class RocksReader implements KvStore.Snapshot {
     private final RocksIterator iterator;
     private boolean started;
 
-    /// A native iterator that is moved on behind its end takes the process with it.
+    /// Advancing a native iterator past its end crashes the process.
     private boolean ended;
 
-    /// @param options the cursor's from now on
+    /// @param options the cursor takes ownership of them
     RocksCursor(
         RocksReader reading, Space space, byte[] from, byte @Nullable [] to, ReadOptions options) {
       this.reading = reading;
@@ -184,7 +184,7 @@ final class RocksReader implements KvStore.Snapshot {
       return isOnRow();
     }
 
-    /// An iterator also ends when it cannot read on.
+    /// An iterator also becomes invalid on a read error.
     private boolean isOnRow() {
       ended = !iterator.isValid();
       if (!ended) {

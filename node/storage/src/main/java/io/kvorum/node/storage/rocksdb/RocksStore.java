@@ -31,13 +31,13 @@ import org.slf4j.LoggerFactory;
 
 /// The state in RocksDB: one column family for each space.
 ///
-/// Nothing is durable until a flush; RocksDB flushes by itself when enough has been written. What
-/// is persisted is read with its own read tier, which looks at files only and never at memory, so
-/// it cannot be ahead of the disk.
+/// Nothing is durable until a flush; RocksDB flushes by itself when enough has been written. Reads
+/// of the persisted state use a read tier that sees only files, so they cannot be ahead of the
+/// disk.
 ///
-/// A failure, also one in the background, is a `StoreFailure` of the next call; the process then
-/// stops. Every native object has one owner that closes it. Whoever is inside is counted, and
-/// `close` waits for all of them.
+/// Any failure, including one in the background, makes the next call throw a `StoreFailure`, and
+/// the process stops. Every native object has one owner that closes it. Active users are counted,
+/// and `close` waits for all of them.
 public final class RocksStore implements KvStore {
 
   private static final Logger LOG = LoggerFactory.getLogger(RocksStore.class);
@@ -45,7 +45,7 @@ public final class RocksStore implements KvStore {
   /// Readers finish within their requests; one that does not is a bug worth stopping for.
   private static final long CLOSE_TIMEOUT_MILLIS = 30_000;
 
-  /// The layout of the spaces' rows, see `Rows` of the core.
+  /// The version of the row layout, see `Rows` in the core.
   private static final byte FORMAT = 1;
 
   private static final byte[] FORMAT_KEY = "format".getBytes(StandardCharsets.US_ASCII);
@@ -77,8 +77,8 @@ public final class RocksStore implements KvStore {
     latest = RocksReader.latest(this);
   }
 
-  /// Loads RocksDB's native code, so that `open` finds it there. What goes wrong, `open` meets
-  /// again.
+  /// Preloads RocksDB's native library for `open`. A failure is only logged, because `open` will
+  /// hit it again.
   public static void prepare() {
     try {
       RocksLibrary.load();
@@ -87,9 +87,9 @@ public final class RocksStore implements KvStore {
     }
   }
 
-  /// Opens the store in the folder, or makes a new one there.
+  /// Opens the store in the directory, or creates one there.
   ///
-  /// @param onFailure told once, by whoever meets the first failure, before it is thrown
+  /// @param onFailure called once for the first failure, on the thread that is about to throw it
   public static RocksStore open(
       Path folder, StoreSettings settings, Consumer<StoreFailure> onFailure) {
     RocksLibrary.load();
@@ -109,7 +109,7 @@ public final class RocksStore implements KvStore {
     }
   }
 
-  /// The format stands in the default column family, so that it goes with every checkpoint.
+  /// The format is stored in the default column family, so every checkpoint includes it.
   private void checkFormat(Path folder) throws RocksDBException {
     byte[] found = db.get(FORMAT_KEY);
     if (found == null) {
@@ -155,9 +155,10 @@ public final class RocksStore implements KvStore {
     }
   }
 
-  /// RocksDB goes on for a while after a flush or a compaction in the background has failed; this
-  /// member does not. Its listener for such errors cannot be used: it knows no reason that occurs
-  /// with the write-ahead log off. So their number is asked for, and a flush tells what it was.
+  /// RocksDB continues for a while after a background flush or compaction has failed, but this
+  /// member must stop. RocksDB's error listener is unusable, because it knows none of the reasons
+  /// that occur with the write-ahead log off. So this polls the error count, and flushes to get the
+  /// cause.
   private void stopIfFailed() throws RocksDBException {
     if (db.getLongProperty("rocksdb.background-errors") == 0) {
       return;
@@ -175,7 +176,7 @@ public final class RocksStore implements KvStore {
     flush(true);
   }
 
-  /// Starts a flush in the background, for a caller that wants the log behind it to be cut soon.
+  /// Starts a background flush, so that the Raft log can be compacted soon.
   public void requestFlush() {
     flush(false);
   }
@@ -219,8 +220,8 @@ public final class RocksStore implements KvStore {
     return events.fileBytes + events.unflushedBytes();
   }
 
-  /// Writes all files anew, without what has been removed: what an operator asks for to get disk
-  /// space back at once. Reads and writes go on.
+  /// Rewrites all files without the deleted data, to free disk space at once. Reads and writes
+  /// continue meanwhile.
   public void defragment() {
     flush();
     users.enter();
@@ -238,7 +239,7 @@ public final class RocksStore implements KvStore {
     }
   }
 
-  /// Makes a copy of the state in a folder that does not exist yet, of hard links where it can.
+  /// Copies the state into a new directory, using hard links where possible.
   public void checkpoint(Path folder) {
     users.enter();
     try (Checkpoint checkpoint = Checkpoint.create(db)) {
@@ -255,7 +256,7 @@ public final class RocksStore implements KvStore {
     return file.toString().endsWith(".sst");
   }
 
-  /// Reads such a file against its checksums: whoever copies its bytes would copy damage, too.
+  /// Verifies a table file's checksums, because copying its bytes would also copy any damage.
   public void check(Path table) {
     try (var how = new Options();
         var reader = new SstFileReader(how)) {
@@ -266,8 +267,8 @@ public final class RocksStore implements KvStore {
     }
   }
 
-  /// Releases the store once nobody is inside, for a store that nobody enters anew; false if that
-  /// takes too long. Does not flush.
+  /// Waits until the store has no users, then releases it; false on timeout. It is meant for a
+  /// store that gets no new users. Does not flush.
   public boolean maybeClose(long timeoutMillis) {
     if (!users.endWhenIdle(timeoutMillis)) {
       return false;
@@ -276,7 +277,7 @@ public final class RocksStore implements KvStore {
     return true;
   }
 
-  /// Lets no reader in any more, waits for those inside, and releases the store. Does not flush.
+  /// Refuses new readers, waits for the active ones, and releases the store. Does not flush.
   @Override
   public void close() {
     if (!users.end(CLOSE_TIMEOUT_MILLIS)) {

@@ -4,21 +4,21 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/// The state can no longer be trusted to be read or written. The process stops; the kind says with
-/// which exit code.
+/// The store can no longer be read or written safely. The process stops, and the kind determines
+/// its exit code.
 public final class StoreFailure extends RuntimeException {
 
-  /// What is wrong.
+  /// The kind of failure.
   public enum Kind {
     /// The disk failed a read, a write or a sync.
     FAILED_DISK,
     /// The disk is full.
     NO_SPACE,
-    /// What was read is not what was written.
+    /// The stored data is corrupt.
     DAMAGED,
     /// The state was written by a newer program.
     NEWER_FORMAT,
-    /// The store is used after its end, or asked for what it cannot do.
+    /// The store was used after closing, or with an invalid argument.
     MISUSED
   }
 
@@ -33,8 +33,8 @@ public final class StoreFailure extends RuntimeException {
     return new StoreFailure(kind(cause.getStatus()), operation + ": " + cause.getMessage(), cause);
   }
 
-  /// While the state is opened, a file that should be there and is not is no refusal of the disk.
-  /// The status does not tell; the text is the C library's.
+  /// At open, a missing file means damage, not a disk failure. The status does not distinguish
+  /// them, so this matches the C library's message.
   static StoreFailure atOpen(String operation, RocksDBException cause) {
     boolean missing = String.valueOf(cause.getMessage()).contains("No such file or directory");
     return missing

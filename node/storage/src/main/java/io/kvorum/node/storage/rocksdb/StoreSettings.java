@@ -1,20 +1,20 @@
 package io.kvorum.node.storage.rocksdb;
 
-/// How much memory the store may take outside the heap: blocks of files it has read, and data it
-/// has not yet flushed. While a flush runs there may be twice the unflushed data.
+/// The store's off-heap memory limits, for cached file blocks and for unflushed data. While a flush
+/// runs there may be twice the unflushed data.
 ///
 /// @param blockCacheBytes the cache of file blocks, their indexes and filters included
-/// @param unflushedBytes when so much is unflushed, a flush starts
+/// @param unflushedBytes the amount of unflushed data that starts a flush
 /// @param maxOpenFiles how many files the store keeps open
 public record StoreSettings(long blockCacheBytes, long unflushedBytes, int maxOpenFiles) {
 
   private static final long MEBIBYTE = 1 << 20;
   private static final int DEFAULT_OPEN_FILES = 1_024;
 
-  /// A million keys of 256 bytes fit a process of 500 MB with it.
+  /// With these limits, a million keys of 256 bytes fit in a process of 500 MB.
   public static final StoreSettings DEFAULT = new StoreSettings(96 * MEBIBYTE, 48 * MEBIBYTE);
 
-  /// Less where the heap is small, because machine or container are.
+  /// Scales the limits down for a small heap, which implies a small machine or container.
   public static StoreSettings beside(long heapBytes) {
     return new StoreSettings(
         Math.clamp(heapBytes / 8 * 3, MEBIBYTE, DEFAULT.blockCacheBytes),
@@ -25,7 +25,7 @@ public record StoreSettings(long blockCacheBytes, long unflushedBytes, int maxOp
     this(blockCacheBytes, unflushedBytes, DEFAULT_OPEN_FILES);
   }
 
-  /// The same with another limit on open files.
+  /// Returns a copy with another limit on open files.
   public StoreSettings withMaxOpenFiles(int files) {
     return new StoreSettings(blockCacheBytes, unflushedBytes, files);
   }

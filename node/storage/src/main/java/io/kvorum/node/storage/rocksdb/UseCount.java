@@ -6,11 +6,11 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// Counts who is inside the native store, so that it is released only once everybody has left:
-/// native code does not survive a reader whose store is gone.
+/// Counts the active users of the native store, so that it is released only after the last one. A
+/// read from a released store would crash the process.
 final class UseCount {
 
-  /// Set in the count once nobody may enter any more.
+  /// Added to the count once new users are refused.
   private static final long ENDED = 1L << 62;
 
   private static final long IDLE_POLL_NANOS = 10_000_000;
@@ -19,7 +19,7 @@ final class UseCount {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition left = lock.newCondition();
 
-  /// True unless the end has begun; each success needs a `leave`.
+  /// Returns false once the store is closing. Each success needs a `leave`.
   boolean maybeEnter() {
     if (count.incrementAndGet() < ENDED) {
       return true;
@@ -45,8 +45,8 @@ final class UseCount {
     }
   }
 
-  /// Lets nobody in any more and waits until all have left; false if some stay for too long, or if
-  /// the end had already begun.
+  /// Refuses new users and waits for the active ones. Returns false on timeout, or if the store was
+  /// already closing.
   boolean end(long timeoutMillis) {
     if (count.getAndUpdate(users -> users < ENDED ? users + ENDED : users) >= ENDED) {
       return false;
@@ -65,8 +65,8 @@ final class UseCount {
     return count.get() == ENDED;
   }
 
-  /// Waits until nobody is inside and lets nobody in from then on; false if that takes too long.
-  /// Unlike `end` it does not disturb who is inside.
+  /// Waits until there are no users, then refuses new ones; false on timeout. Unlike `end`, it
+  /// refuses nothing while it waits.
   boolean endWhenIdle(long timeoutMillis) {
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     while (!count.compareAndSet(0, ENDED)) {

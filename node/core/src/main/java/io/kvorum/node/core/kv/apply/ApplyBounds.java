@@ -16,13 +16,14 @@ public record ApplyBounds(int writeBytes, long eventBytes, long answerBytes) {
         writeBytes > 0 && eventBytes >= 0 && answerBytes >= 0, "bounds of applying", writeBytes);
   }
 
-  /// What fits a heap of this size.
+  /// Returns bounds that fit a heap of this size.
   public static ApplyBounds within(long heapBytes) {
     return new ApplyBounds(
         (int) Math.min(16 << 20, heapBytes / 16), Math.min(32 << 20, heapBytes / 8), heapBytes / 8);
   }
 
-  /// A wide change goes on key by key in portions of so many keys, or of values of such size.
+  /// A large change proceeds in portions of at most this many keys, or about `portionBytes` of
+  /// values.
   int portionKeys() {
     return Math.clamp(writeBytes >> 14, 1, 1_000);
   }

@@ -38,7 +38,7 @@ final class CommandApplier {
   private AppliedState state;
   private Accounts accounts;
 
-  /// The room that is left for answers.
+  /// The memory left for responses.
   private long answerBytes;
 
   CommandApplier(
@@ -97,7 +97,7 @@ final class CommandApplier {
     return outcomes;
   }
 
-  /// Does what is left of an entry that was written in parts.
+  /// Applies the rest of a partly written entry.
   void finish(PartialEntry unfinished) {
     Invariant.check(
         unfinished.index() == state.appliedIndex() + 1,
@@ -125,7 +125,8 @@ final class CommandApplier {
     state = state.atRevision(write.revision()).applied(entry.index(), entry.term());
   }
 
-  /// Decodes what the present feature level lets it read; it may rise within the batch.
+  /// Decodes the commands that the current feature level allows. The others stay null, because the
+  /// level may rise within the batch.
   private @Nullable Command[] decode(List<Committed> batch) {
     var commands = new @Nullable Command[batch.size()];
     for (int i = 0; i < commands.length; i++) {
@@ -139,8 +140,8 @@ final class CommandApplier {
     return commands;
   }
 
-  /// Collects the keys that the commands look at; returns for each command how many there are with
-  /// it and those before it.
+  /// Collects the keys that the commands read. Returns the running total of keys after each
+  /// command.
   private static int[] keysToBeRead(@Nullable Command[] commands, List<byte[]> keys) {
     var keysUpTo = new int[commands.length];
     for (int i = 0; i < commands.length; i++) {
@@ -245,8 +246,8 @@ final class CommandApplier {
     };
   }
 
-  /// What may be done while an alarm is raised by any member. CORRUPT stops everything that changes
-  /// keys; NO_SPACE what may make them grow.
+  /// Returns the refusal that an active alarm causes, or null. CORRUPT blocks all changes of keys;
+  /// NO_SPACE blocks commands that may use more space.
   private Outcome.@Nullable Failure refusalByAlarm(Command command) {
     if (alarms.isEmpty()) {
       return null;
@@ -415,8 +416,8 @@ final class CommandApplier {
     return workspace.v2().apply(command, state.revision(), new V2MemoryLimit(entry));
   }
 
-  /// Writes an entry of API v2 in parts when it becomes too wide. The whole command is done again
-  /// after a crash, so no part of it needs to be remembered.
+  /// Writes a large API v2 entry in parts. After a crash the whole command runs again, so no
+  /// progress is recorded.
   private final class V2MemoryLimit implements V2Store.MemoryLimit {
     private final Committed.CommandEntry entry;
 

@@ -28,7 +28,7 @@ public final class Compaction {
     this.store = store;
   }
 
-  /// The compact revision up to which removal is complete: what a physical compaction waits for.
+  /// The compact revision up to which deletion is complete. A physical compaction waits for it.
   public long finishedRevision() {
     return CompactionProgress.read(store.latest()).finished();
   }
@@ -38,9 +38,9 @@ public final class Compaction {
     return CompactionProgress.read(store.latest()).bytes();
   }
 
-  /// Looks at up to so many changes and removes what they made obsolete; true if there is more to
-  /// do. When the last step is done, the apply stage should publish a fresh view, whose
-  /// `bytesInUse` is the smaller one.
+  /// Visits up to `maxChanges` changes and deletes the versions that they made obsolete. Returns
+  /// true if more remain. After the last step, the apply stage should publish a new view to show
+  /// the smaller `bytesInUse`.
   public boolean step(int maxChanges) {
     try (KvStore.Snapshot snapshot = store.snapshot()) {
       long compactRevision = AppliedState.read(snapshot).compactRevision();
@@ -103,7 +103,7 @@ public final class Compaction {
       }
     }
 
-    /// The version right before the change; those before that went with the changes between.
+    /// Removes the version just before the change. Earlier changes have removed the older ones.
     private void removeReplaced(HistoryRow change, KvStore.Cursor rows) {
       byte[] own = Rows.versionKey(change.key(), change.main(), change.sub());
       byte[] behind = Rows.versionsAfter(change.key());

@@ -24,7 +24,7 @@ public final class HistoryImport {
   private static final int MAX_ROWS = 1_000;
   private static final long MAX_BYTES = 4 << 20;
 
-  /// It brings no events and answers to anybody.
+  /// An import produces no events or responses.
   private static final ApplyBounds BOUNDS = new ApplyBounds(16 << 20, 0, 0);
 
   private final KvStore store;
@@ -42,7 +42,7 @@ public final class HistoryImport {
     counts = KeyCounts.read(store.latest());
   }
 
-  /// Adds the change behind the others.
+  /// Appends a change.
   public void add(HistoryWalk.Change change) {
     changes.add(change);
     changesBytes += change.current().key().length() + change.current().value().length();
@@ -62,13 +62,13 @@ public final class HistoryImport {
     return counts.total();
   }
 
-  /// Where compaction is in what was imported.
+  /// The compaction state of the imported history.
   ///
-  /// @param compactRevision the lowest revision that can be read; -1 without any compaction
-  /// @param removedUpTo up to where obsolete versions are gone
+  /// @param compactRevision the lowest readable revision; -1 if it was never compacted
+  /// @param removedUpTo the revision up to which obsolete versions are deleted
   public record Compacted(long compactRevision, long removedUpTo) {}
 
-  /// Adds the leases and settles the numbers. The store has applied nothing yet.
+  /// Adds the leases and writes the final counters. The applied index stays 0.
   ///
   /// @param currentRevision at least that of the newest change
   public void finish(List<Lease> leases, long currentRevision, Compacted compacted) {
@@ -87,9 +87,9 @@ public final class HistoryImport {
     store.write(batch);
   }
 
-  /// Adds users and roles, and whether they are in force.
+  /// Adds users and roles, and whether auth is enabled.
   ///
-  /// @param authRevision tokens from before it are void
+  /// @param authRevision older tokens are invalid
   public void addAccounts(
       boolean enabled, long authRevision, List<User> users, List<AuthRole> roles) {
     KvStore.Batch batch = store.newBatch();
@@ -116,7 +116,7 @@ public final class HistoryImport {
     changesBytes = 0;
   }
 
-  /// A deletion may have outlived the version it ended.
+  /// The history may hold a deletion without the version that it deleted.
   private static void write(Workspace workspace, HistoryWalk.Change change) {
     KeyValue kv = change.current();
     long main = change.main();

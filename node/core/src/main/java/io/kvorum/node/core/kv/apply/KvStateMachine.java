@@ -26,7 +26,7 @@ public final class KvStateMachine {
   /// The highest feature level that this program knows.
   public static final int MAX_FEATURE_LEVEL = CommandCodec.FORMAT_VERSION;
 
-  /// Enough for whatever answers a test or a tool asks for.
+  /// Large enough for any response that a test or tool needs.
   private static final ApplyBounds DEFAULT_BOUNDS = ApplyBounds.within(512 << 20);
 
   private final KvStore store;
@@ -51,8 +51,8 @@ public final class KvStateMachine {
     return open(store, DEFAULT_BOUNDS);
   }
 
-  /// Takes up the state that the store holds; a new store is empty at revision 1. An entry of which
-  /// only a part was written is finished.
+  /// Loads the state from the store, and finishes a partly written entry. A new store is empty at
+  /// revision 1.
   ///
   /// @throws FeatureLevelException if the store was written by a newer program
   public static KvStateMachine open(KvStore store, ApplyBounds bounds) {
@@ -92,19 +92,19 @@ public final class KvStateMachine {
     return state.appliedTerm();
   }
 
-  /// The index up to which entries need not be applied again after a crash. The log may be cut
-  /// behind it and nowhere above. Never read it from `appliedIndex`.
+  /// The applied index that survives a crash. The log may be compacted up to here and no further.
+  /// Never use `appliedIndex` for that.
   public long persistedIndex() {
     return AppliedState.persisted(store).appliedIndex();
   }
 
-  /// A view of the present state, owned by the caller.
+  /// Returns a view of the current state. The caller must close it.
   public ReadView view() {
     return new ReadView(store.snapshot(), state, new ReadView.Facts(alarms, accounts), counts);
   }
 
-  /// Applies entries, with one atomic write unless they change too much for that. Their indexes
-  /// follow one another; those already applied may lead them.
+  /// Applies consecutive entries, in one atomic write unless they change too much. The batch may
+  /// begin with entries that are already applied.
   public Applied apply(List<Committed> batch) {
     Workspace workspace = workspace();
     var applier = new CommandApplier(workspace, state, alarms, accounts, bounds.answerBytes());

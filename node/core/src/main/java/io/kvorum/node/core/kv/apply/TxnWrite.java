@@ -39,16 +39,16 @@ final class TxnWrite {
   /// The revision of its changes.
   private final long main;
 
-  /// Operations before this one were done in an earlier process.
+  /// Operations before this one were applied before a restart.
   private final int firstOperation;
 
-  /// The operation under way, those nested in transactions counted one by one.
+  /// The index of the running operation, counting nested ones.
   private int operation;
 
   private int sub;
   private boolean leavesAnswerOut;
 
-  /// @param done what an earlier process has done of the entry
+  /// @param done the progress of the entry before a restart, if any
   TxnWrite(
       Workspace workspace,
       AppliedState before,
@@ -64,12 +64,12 @@ final class TxnWrite {
     sub = done == null ? 0 : done.sub();
   }
 
-  /// Whether there was no room for the answer.
+  /// Whether the response was omitted for lack of memory.
   boolean leavesAnswerOut() {
     return leavesAnswerOut;
   }
 
-  /// To be called where everything up to here may be written: not amid a portion of keys.
+  /// Call only where the changes so far may be written, not in the middle of a portion of keys.
   private void maybeCommitPart() {
     if (sub > 0 && workspace.isFull()) {
       workspace.commitPart(
@@ -77,17 +77,18 @@ final class TxnWrite {
     }
   }
 
-  /// The current revision with what has been done so far: the one in the answer's header.
+  /// The revision after the changes so far. It goes into the response header.
   long revision() {
     return sub == 0 ? main - 1 : main;
   }
 
-  /// Why a put must not be tried; null if it may. Of two reasons etcd names the lease.
+  /// Returns why the put must fail, or null. If both lease and key are missing, etcd reports the
+  /// lease.
   Outcome.@Nullable Failure refusal(Command.Put put) {
     return refusal(missingLease(put), missingKey(put));
   }
 
-  /// As [#refusal(Command.Put)], for a put within a transaction, where etcd names the key.
+  /// Like [#refusal(Command.Put)], but in a transaction, where etcd reports the key.
   private Outcome.@Nullable Failure refusalInTxn(Command.Put put) {
     return refusal(missingKey(put), missingLease(put));
   }
@@ -162,7 +163,7 @@ final class TxnWrite {
     sub++;
   }
 
-  /// The first keys of a range, which the workspace knows from then on.
+  /// The first keys of a range. The workspace has cached them.
   private record Portion(List<Bytes> keys, boolean more) {}
 
   private Portion portion(KeyRange range) {
@@ -199,12 +200,13 @@ final class TxnWrite {
     return refusal != null ? refusal : run(path).atRevision(revision());
   }
 
-  /// Does what is left of a transaction, by the branches that it took.
+  /// Runs the rest of a partly written transaction, taking the same branches.
   void resume(Command.Txn txn) {
     run(TxnPath.of(txn, workspace.past(before.revision(), main)));
   }
 
-  /// Looks for what would fail midway before anything is done, on the state before the transaction.
+  /// Finds an operation that would fail midway. It checks the state before the transaction, so
+  /// nothing is written yet.
   private Outcome.@Nullable Failure refusal(TxnPath path) {
     var readable = new ReadableRevisions(before.compactRevision(), before.revision());
     Iterator<TxnPath> nested = path.nested().iterator();
@@ -236,7 +238,7 @@ final class TxnWrite {
     return new Outcome.TxnDone(0, path.succeeded(), responses);
   }
 
-  /// Null if an earlier process did it, or there is no room for the answer.
+  /// Returns null if the operation ran before a restart, or if its response does not fit in memory.
   private Outcome.@Nullable OperationSuccess maybeRun(Operation next) {
     Outcome.OperationSuccess response =
         operation < firstOperation
@@ -259,8 +261,8 @@ final class TxnWrite {
     return result == null ? null : new Outcome.Ranged(revision(), result);
   }
 
-  /// Whether the transaction reads an explicit revision, which needs everything before it to be
-  /// committed.
+  /// Whether the transaction reads at an explicit revision. Earlier changes must then be written to
+  /// the store first.
   static boolean readsPast(Command.Txn txn) {
     return readsPast(txn.success()) || readsPast(txn.failure());
   }
@@ -280,7 +282,7 @@ final class TxnWrite {
     return false;
   }
 
-  /// Deletes the keys of a lease that has ended, all of which exist; returns how many.
+  /// Deletes the keys attached to a revoked lease, and returns their number.
   long deleteAttached(long lease) {
     int atOnce = workspace.bounds().portionKeys();
     long count = 0;

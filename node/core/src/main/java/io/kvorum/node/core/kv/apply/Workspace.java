@@ -42,12 +42,12 @@ import org.jspecify.annotations.Nullable;
 /// Memory stays bounded if the caller commits whenever `isFull` returns true.
 final class Workspace implements Keyspace {
 
-  /// What the batch knows of a key.
+  /// The state of one key during the batch.
   private static final class Cell {
     @Nullable StoredVersion current;
     boolean changed;
 
-    /// The revision of the last change in this batch, and the version that lived before it.
+    /// The revision of the last change in this batch, and the version before that revision.
     long changedAt;
 
     @Nullable StoredVersion before;
@@ -66,7 +66,7 @@ final class Workspace implements Keyspace {
     }
   }
 
-  /// What a key in `cells` takes beside its bytes.
+  /// The overhead of an entry in `cells`, in addition to its key and value.
   private static final long CELL_BYTES = 160;
 
   private static final long MAX_PREFETCHED_BYTES = 4 << 20;
@@ -86,15 +86,15 @@ final class Workspace implements Keyspace {
 
   private long eventBytes;
 
-  /// The bytes of rows in `cells`: of those read and of those held back.
+  /// The bytes in `cells`: of rows that were read, and of buffered changes.
   private long readBytes;
 
   private long heldBytes;
 
-  /// Whether a part of the entry under way is in the store.
+  /// Whether part of the current entry is already in the store.
   private boolean isInParts;
 
-  /// The counts of what the store itself holds.
+  /// The key counts of the store, without the buffered changes.
   private KeyCounts committed;
 
   Workspace(KvStore store, KeyCounts counts, long bytesAdded, ApplyBounds bounds) {
@@ -129,7 +129,8 @@ final class Workspace implements Keyspace {
     return batch.sizeBytes() + v2.sizeBytes() + readBytes + heldBytes > bounds.writeBytes();
   }
 
-  /// Writes a part of an entry that is too wide for one write; the state is that before the entry.
+  /// Writes part of an entry that is too large for one write. `state` is the state before the
+  /// entry.
   void commitPart(AppliedState state, PartialEntry entry) {
     entry.write(batch);
     isInParts = true;
@@ -137,13 +138,13 @@ final class Workspace implements Keyspace {
     commit(state);
   }
 
-  /// Goes on with an entry of which an earlier process wrote a part.
+  /// Resumes an entry that was partly written before a restart.
   void resumeParts() {
     isInParts = true;
     events = null;
   }
 
-  /// The entry under way is whole with the next commit.
+  /// Ends the current entry. The next commit completes it in the store.
   void endEntry() {
     if (isInParts) {
       PartialEntry.delete(batch);
@@ -151,7 +152,7 @@ final class Workspace implements Keyspace {
     }
   }
 
-  /// Writes everything collected so far, which leads to the state, and goes on from there.
+  /// Writes the buffered changes together with `state`, and starts a new batch.
   void commit(AppliedState state) {
     for (Map.Entry<Bytes, Cell> entry : cells.entrySet()) {
       Cell cell = entry.getValue();
@@ -178,8 +179,8 @@ final class Workspace implements Keyspace {
     }
   }
 
-  /// Reads the first of the keys in few goes, so that later looks at them cost nothing; returns how
-  /// many. It stops where their values become long.
+  /// Caches the first of the keys with a few bulk reads, and returns how many. It stops early if
+  /// the values are large.
   int prefetch(List<byte[]> keys) {
     long bytes = 0;
     int read = 0;
@@ -200,14 +201,14 @@ final class Workspace implements Keyspace {
     return read;
   }
 
-  /// Keeps what a walk has found of a key, so that later looks at it cost nothing.
+  /// Caches a version that a walk has read.
   void keep(Bytes key, StoredVersion stored) {
     if (!cells.containsKey(key)) {
       remember(key, stored);
     }
   }
 
-  /// What was only read is forgotten when it becomes too much.
+  /// Caches a key. If the cache is too large, it first evicts the unchanged keys.
   private Cell remember(Bytes key, @Nullable StoredVersion stored) {
     if (readBytes > bounds.writeBytes()) {
       cells.values().removeIf(cell -> !cell.changed);
@@ -258,7 +259,7 @@ final class Workspace implements Keyspace {
     return new PastKeys(new PresentKeys(store.latest(), committed), revision, current);
   }
 
-  /// Gives a key its next version.
+  /// Writes the key's next version.
   void put(Bytes key, StoredVersion next) {
     Cell cell = cell(key);
     StoredVersion old = cell.current;
@@ -290,7 +291,7 @@ final class Workspace implements Keyspace {
     return eventBytes <= bounds.eventBytes();
   }
 
-  /// Ends an existing key.
+  /// Deletes an existing key.
   void delete(Bytes key, long main, int sub) {
     Cell cell = cell(key);
     StoredVersion old = cell.current;
@@ -307,7 +308,7 @@ final class Workspace implements Keyspace {
     emit(new Event(Event.Kind.DELETE, deleted, previous(key, cell)));
   }
 
-  /// Notes that a key ended, without what there was of it before.
+  /// Writes the tombstone and its history row, but not the deleted version.
   void keepDeletion(Bytes key, long main, int sub) {
     batch.put(Space.VERSIONS, Rows.versionKey(key, main, sub), Rows.NOTHING);
     note(key, main, sub, HistoryRow.Kind.DELETE, 0);
@@ -363,25 +364,24 @@ final class Workspace implements Keyspace {
     return v2;
   }
 
-  /// Where a change that nobody reads within the batch goes.
+  /// The store's batch, for changes that are not read again before the commit.
   KvStore.Batch batch() {
     return batch;
   }
 
-  /// Makes the store show which keys have a lease: commits what leads to the state if the batch has
-  /// attached or detached any.
+  /// Commits if the batch has attached or detached any keys, so that LEASE_KEYS is up to date.
   void commitAttachments(AppliedState state) {
     if (attachmentsChanged) {
       commit(state);
     }
   }
 
-  /// The first keys of a lease in the store, from one on, sorted.
+  /// Returns up to `limit` stored keys of a lease in order, starting at `from`.
   List<Bytes> leaseKeys(long id, Bytes from, int limit) {
     return MetaRows.leaseKeys(store.latest(), id, from, limit);
   }
 
-  /// Whether all keys of a lease in the store are such.
+  /// Whether all stored keys of a lease match the predicate.
   boolean allAttached(long id, Predicate<Bytes> such) {
     return MetaRows.allAttached(store.latest(), id, such);
   }
@@ -404,7 +404,7 @@ final class Workspace implements Keyspace {
     batch.delete(Space.META, MetaRows.alarmRow(alarm));
   }
 
-  /// The store's keys with the changed ones laid over them.
+  /// Merges the store's keys with the batch's changes.
   private static final class OverlaidWalk implements KeyWalk {
 
     private final KeyWalk live;
@@ -413,7 +413,7 @@ final class Workspace implements Keyspace {
     private @Nullable Bytes liveKey;
     private Map.@Nullable Entry<Bytes, Cell> overEntry;
 
-    /// The key it is on; without `stored`, `live` stands on it too.
+    /// The current key. If `stored` is null, `live` is on this key too.
     private @Nullable Bytes key;
 
     private @Nullable StoredVersion stored;

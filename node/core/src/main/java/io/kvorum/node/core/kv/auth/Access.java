@@ -26,10 +26,10 @@ public final class Access {
   private final boolean isRoot;
   private final Grants grants;
 
-  /// What stands against any use of keys.
+  /// The reason to refuse any access to keys.
   private final @Nullable AuthRefusal general;
 
-  /// What stands against anything that is root's.
+  /// The reason to refuse any request that requires root.
   private final @Nullable AuthRefusal administrative;
 
   private Access(
@@ -103,18 +103,18 @@ public final class Access {
   @FunctionalInterface
   public interface Attached {
 
-    /// Whether all keys of a lease are such.
+    /// Whether all keys of a lease match the predicate.
     boolean all(long lease, Predicate<Bytes> such);
   }
 
-  /// Of reading every key of a lease.
+  /// Requires read permission on every key of a lease.
   public @Nullable AuthRefusal readAll(long lease, Attached attached) {
     return general != null || isRoot
         ? general
         : keys(attached.all(lease, key -> grants.mayRead(KeyRange.single(key))));
   }
 
-  /// Of writing every key of a lease.
+  /// Requires write permission on every key of a lease.
   public @Nullable AuthRefusal writeAll(long lease, Attached attached) {
     return general != null || isRoot
         ? general
@@ -129,7 +129,7 @@ public final class Access {
       case Command.Put put -> put(put, attached);
       case Command.DeleteRange delete -> delete(delete);
       case Command.Txn txn -> {
-        // All its puts ask the same of a lease, whose keys may be many.
+        // Check each lease only once, because it may have many keys.
         var writable = new HashMap<Long, Boolean>();
         yield transaction(
             txn, (lease, such) -> writable.computeIfAbsent(lease, _ -> attached.all(lease, such)));
@@ -169,12 +169,12 @@ public final class Access {
     return read(query.range());
   }
 
-  /// Of one that only reads.
+  /// Checks a read-only transaction.
   public @Nullable AuthRefusal readOnly(Command.Txn txn) {
     return transaction(txn, (_, _) -> true);
   }
 
-  /// Both branches count, taken or not: so nobody learns from which one is refused.
+  /// Checks both branches, so that a refusal does not reveal which one would be taken.
   private @Nullable AuthRefusal transaction(Command.Txn txn, Attached attached) {
     AuthRefusal refusal = general;
     for (Compare compare : txn.compares()) {

@@ -14,11 +14,11 @@ public final class AccountChanges {
   private final Accounts accounts;
   private final KvStore.Batch batch;
 
-  /// What became of a command.
+  /// The result of a command.
   public sealed interface Result {
     record Changed(Accounts accounts) implements Result {}
 
-    /// It is as wanted already, or nothing but a token comes of it.
+    /// Nothing had to change, or the command only issues a token.
     record Unchanged() implements Result {}
 
     record Refused(AuthRefusal reason) implements Result {}
@@ -71,7 +71,7 @@ public final class AccountChanges {
         : refused(AuthRefusal.ROOT_ROLE_MISSING);
   }
 
-  /// The password was compared with what was known at the auth revision; it may have changed since.
+  /// The password was checked at the command's auth revision, and may have changed since.
   private Result authenticate(AuthCommand.Authenticate command) {
     if (!accounts.enabled()) {
       return refused(AuthRefusal.NOT_ENABLED);

@@ -42,15 +42,15 @@ public final class Accounts {
 
   private final Policy policy;
 
-  /// By the bytes of their names, which is how etcd lists them.
+  /// Sorted by the bytes of the name, as etcd lists them.
   private final NavigableMap<Bytes, User> users;
 
   private final NavigableMap<Bytes, AuthRole> roles;
 
-  /// What users' roles come to, worked out once for each user who asks.
+  /// Caches each user's combined permissions.
   private final Map<String, Grants> grants = new ConcurrentHashMap<>();
 
-  /// The numbers.
+  /// Whether auth is enabled, and the auth revision.
   ///
   /// @param disabledAt the auth revision at which auth was last disabled
   private record Policy(boolean enabled, long revision, long disabledAt) {}
@@ -87,17 +87,17 @@ public final class Accounts {
     return roles.get(Bytes.utf8(name));
   }
 
-  /// By name.
+  /// Sorted by name.
   public List<User> users() {
     return List.copyOf(users.values());
   }
 
-  /// By name.
+  /// Sorted by name.
   public List<AuthRole> roles() {
     return List.copyOf(roles.values());
   }
 
-  /// Whether a token that a user got at an auth revision is still good.
+  /// Whether a token issued to the user at this auth revision is still valid.
   public boolean honours(String user, long authRevision) {
     User known = maybeUser(user);
     return enabled()
@@ -123,7 +123,7 @@ public final class Accounts {
 
   // ---- Changes
 
-  /// Collects a change; what it makes is written to the batch and gives the next accounts.
+  /// One change in progress. It writes its rows to the batch and builds the next `Accounts`.
   static final class Edit {
     private final KvStore.Batch batch;
     private final NavigableMap<Bytes, User> users;
@@ -139,7 +139,7 @@ public final class Accounts {
       revision = before.revision() + 1;
     }
 
-    /// Puts a user whose tokens from before are void.
+    /// Puts a user and invalidates its earlier tokens.
     Edit putAnew(User user) {
       return put(user.changedAt(revision));
     }
@@ -165,7 +165,7 @@ public final class Accounts {
       return this;
     }
 
-    /// Takes it away from its users, too.
+    /// Also revokes the role from its users.
     Edit removeRole(String role) {
       Bytes name = Bytes.utf8(role);
       roles.remove(name);
@@ -182,7 +182,7 @@ public final class Accounts {
       return with(new Policy(before.enabled(), revision, before.disabledAt()));
     }
 
-    /// Enabling changes no account, and no revision.
+    /// Enabling auth does not change the auth revision.
     Accounts enabled() {
       return with(new Policy(true, before.revision(), before.disabledAt()));
     }
@@ -197,7 +197,7 @@ public final class Accounts {
     }
   }
 
-  /// Gives a store that has none the accounts of another one, as they stood at an auth revision.
+  /// Writes another store's accounts and auth revision into a store that has none.
   public static void copy(
       KvStore.Batch batch, boolean enabled, long revision, List<User> users, List<AuthRole> roles) {
     for (User user : users) {

@@ -5,14 +5,14 @@ import io.kvorum.node.core.kv.model.Permission;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A named set of permissions, sorted by key; of one key in the order of granting.
+/// A named set of permissions, sorted by key and then by the order of granting.
 public record AuthRole(String name, List<Permission> permissions) {
 
   public AuthRole {
     permissions = List.copyOf(permissions);
   }
 
-  /// With the permission instead of the one on the same range, or added.
+  /// Adds the permission, or replaces the one on the same range.
   AuthRole with(Permission granted) {
     var changed = new ArrayList<Permission>(permissions);
     for (int i = 0; i < changed.size(); i++) {
@@ -29,7 +29,7 @@ public record AuthRole(String name, List<Permission> permissions) {
     return new AuthRole(name, changed);
   }
 
-  /// Without the permission on exactly this range.
+  /// Removes the permission on exactly this range.
   AuthRole without(Bytes key, Bytes rangeEnd) {
     return new AuthRole(
         name, permissions.stream().filter(permission -> !permission.isOn(key, rangeEnd)).toList());

@@ -31,7 +31,7 @@ final class Grants {
     return covers(writable, range);
   }
 
-  /// The ranges of a type, each merged with those that touch it, by where they start.
+  /// Merges the overlapping and adjacent ranges of a type. The map's key is the range's start.
   private static NavigableMap<Bytes, KeyRange> union(
       List<Permission> permissions, Permission.Type type) {
     var ranges = new ArrayList<KeyRange>();
@@ -53,7 +53,7 @@ final class Grants {
     return union;
   }
 
-  /// Of two ranges in order.
+  /// `first` must not start after `second`.
   private static boolean touches(KeyRange first, KeyRange second) {
     Bytes end = first.end();
     return end == null || end.compareTo(second.start()) >= 0;
@@ -63,14 +63,14 @@ final class Grants {
     return reaches(first, second) ? first : new KeyRange(first.start(), second.end());
   }
 
-  /// Whether one range goes at least as far up as another.
+  /// Whether `range` ends at or after the end of `other`.
   private static boolean reaches(KeyRange range, KeyRange other) {
     Bytes end = range.end();
     Bytes otherEnd = other.end();
     return end == null || (otherEnd != null && end.compareTo(otherEnd) >= 0);
   }
 
-  /// A range without keys counts as the key it starts at.
+  /// An empty range is treated as its start key.
   private static boolean covers(NavigableMap<Bytes, KeyRange> union, KeyRange range) {
     KeyRange wanted = range.isEmpty() ? KeyRange.single(range.start()) : range;
     Map.Entry<Bytes, KeyRange> below = union.floorEntry(wanted.start());

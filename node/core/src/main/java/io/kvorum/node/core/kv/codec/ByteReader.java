@@ -26,7 +26,7 @@ public final class ByteReader {
   private final byte[] array;
   private int at;
 
-  /// The bytes make no sense.
+  /// The bytes are malformed.
   static final class Unreadable extends Invariant.Violation {
     private static final long serialVersionUID = 1;
 
@@ -81,7 +81,7 @@ public final class ByteReader {
     throw new Unreadable("a varint of more than 64 bits ends at byte " + at);
   }
 
-  /// A varint that counts things still to come, each of at least one byte.
+  /// Reads the number of elements that follow. Each takes at least one byte.
   public int count() {
     long value = varint();
     check(
@@ -118,7 +118,7 @@ public final class ByteReader {
     return list;
   }
 
-  /// Everything that is left.
+  /// Reads the remaining bytes.
   public Bytes rest() {
     Bytes bytes = Bytes.wrap(Arrays.copyOfRange(array, at, array.length));
     at = array.length;
@@ -131,7 +131,7 @@ public final class ByteReader {
     return constants[ordinal];
   }
 
-  /// The place of the next byte.
+  /// The offset of the next byte.
   public int position() {
     return at;
   }

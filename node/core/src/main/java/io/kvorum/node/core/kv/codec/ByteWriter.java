@@ -63,7 +63,7 @@ public final class ByteWriter {
     return u8(value ? 1 : 0);
   }
 
-  /// An enum constant by its number; a golden test pins the numbers.
+  /// Writes an enum constant's ordinal. A golden test pins the ordinals.
   @SuppressWarnings("EnumOrdinal")
   public ByteWriter constant(Enum<?> constant) {
     return u8(constant.ordinal());
@@ -80,7 +80,7 @@ public final class ByteWriter {
     return this;
   }
 
-  /// A byte string behind its length.
+  /// Writes a length-prefixed byte string.
   public ByteWriter bytes(Bytes bytes) {
     return varint(bytes.length()).raw(bytes.array());
   }

@@ -33,14 +33,14 @@ public final class CommandCodec {
   /// The format of records and of the commands of the first release.
   private static final int FIRST_FORMAT = 1;
 
-  /// The format of commands about accounts, and of those on behalf of somebody. As every format, it
+  /// The format of auth commands and of commands made on behalf of a user. Like every format, it
   /// needs the feature level of the same number.
   public static final int AUTH_FEATURE_LEVEL = 2;
 
-  /// The format of changes that API v2 makes.
+  /// The format of API v2 commands.
   static final int V2_FEATURE_LEVEL = 3;
 
-  /// The format of alarms about a single member that is corrupt.
+  /// The format of CORRUPT_MEMBER alarms.
   public static final int CORRUPT_MEMBER_FEATURE_LEVEL = 4;
 
   private static final int REQUEST_ID_AT = 1;
@@ -92,18 +92,18 @@ public final class CommandCodec {
 
   private CommandCodec() {}
 
-  /// 0 if there is none.
+  /// Returns 0 for an empty entry.
   public static int formatVersion(byte[] entry) {
     return entry.length == 0 ? 0 : entry[0] & 0xFF;
   }
 
-  /// The id by which the proposer finds its waiting request, without decoding the rest; 0 if there
-  /// is none.
+  /// Reads only the request id, which the proposer uses to find the waiting request. Returns 0 if
+  /// there is none.
   public static long requestId(byte[] entry) {
     return entry.length < KIND_AT ? 0 : new ByteReader(entry, REQUEST_ID_AT).i64();
   }
 
-  /// The kind, without decoding the rest; null if there is none that this version knows.
+  /// Reads only the kind. Returns null if it is missing or unknown to this version.
   public static @Nullable Kind maybeKind(byte[] entry) {
     int number = entry.length < CONTENT_AT ? KINDS.length : entry[KIND_AT] & 0xFF;
     return number < KINDS.length ? KINDS[number] : null;
@@ -172,12 +172,12 @@ public final class CommandCodec {
     }
   }
 
-  /// What the bytes of an entry are.
+  /// The result of decoding an entry.
   public sealed interface Content {
 
     record Sound(Command command) implements Content {}
 
-    /// No command, or one that no member can have proposed.
+    /// The bytes are malformed, or no member could have proposed the command.
     record Unreadable(String reason) implements Content {}
   }
 
@@ -190,8 +190,8 @@ public final class CommandCodec {
     }
   }
 
-  /// What speaks against bytes that another member wants in the log, if anything does. Those of a
-  /// later format are accepted unread: the feature level decides about them.
+  /// Returns why an entry that another member proposes must be refused, if it must. A newer format
+  /// is accepted unread, because the feature level decides on it.
   public static Optional<String> problem(byte[] entry) {
     if (formatVersion(entry) > FORMAT_VERSION) {
       return Optional.empty();
@@ -271,7 +271,7 @@ public final class CommandCodec {
     return new Command.OnBehalf(identity, read(reader, inner));
   }
 
-  /// The value of the record that a `MemberAttributes` command leaves behind.
+  /// Encodes the record that a `MemberAttributes` command stores.
   public static Bytes encodeAttributes(Command.MemberAttributes attributes) {
     var writer = new ByteWriter(INITIAL_CAPACITY).u8(FIRST_FORMAT);
     attributes(writer, attributes);

@@ -13,8 +13,8 @@ final class OperationCodec {
   private static final RangeQuery.SortOrder[] ORDERS = RangeQuery.SortOrder.values();
   private static final RangeQuery.SortTarget[] SORT_TARGETS = RangeQuery.SortTarget.values();
 
-  /// Transactions within transactions. Clients can't nest as deep: protobuf and JSON are read down
-  /// to a hundred levels, two for each of these.
+  /// The maximum nesting of transactions. Clients cannot reach it: the protobuf and JSON parsers
+  /// allow 100 levels, and each nested transaction takes two.
   private static final int MAX_NESTED = 100;
 
   private static final int OPERATION_RANGE = 0;

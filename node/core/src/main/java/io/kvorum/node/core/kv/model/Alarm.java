@@ -3,17 +3,18 @@ package io.kvorum.node.core.kv.model;
 /// An alarm that a member has raised. Ordered by member, then by type.
 public record Alarm(long memberId, Type type) implements Comparable<Alarm> {
 
-  /// NONE only ever is in requests: "all types" of a listing, nothing of an activation.
+  /// NONE occurs only in requests. A listing then returns all types, and an activation does
+  /// nothing.
   public enum Type {
     NONE,
     NO_SPACE,
-    /// Nobody changes keys any more.
+    /// The cluster refuses all changes of keys.
     CORRUPT,
-    /// This member has another state than a majority, and ends; the others go on. Clients know it
-    /// as CORRUPT.
+    /// This member's state differs from the majority's, so it stops and the others continue.
+    /// Clients see the alarm as CORRUPT.
     CORRUPT_MEMBER;
 
-    /// Whether a client means such an alarm by this type.
+    /// Whether this type matches the one in a client's request.
     public boolean isMeantBy(Type asked) {
       return this == asked || (this == CORRUPT_MEMBER && asked == CORRUPT);
     }

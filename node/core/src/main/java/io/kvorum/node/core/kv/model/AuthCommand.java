@@ -8,8 +8,8 @@ public sealed interface AuthCommand extends Command {
 
   record Disable() implements AuthCommand {}
 
-  /// A user has shown the right password at the auth revision; the digest is that of the token
-  /// given out for it, empty when tokens prove themselves.
+  /// A user gave the correct password at the auth revision. The digest identifies the issued token;
+  /// it is empty for signed tokens.
   record Authenticate(String user, Bytes tokenDigest, long authRevision) implements AuthCommand {}
 
   record UserAdd(String name, String passwordHash, boolean passwordless) implements AuthCommand {}

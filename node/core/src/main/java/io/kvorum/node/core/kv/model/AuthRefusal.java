@@ -7,7 +7,7 @@ public enum AuthRefusal {
   WRONG_PASSWORD,
   /// The user has no password.
   PASSWORDLESS,
-  /// Nobody asks; or the name of a new user is empty.
+  /// The request has no user, or a new user's name is empty.
   USER_EMPTY,
   USER_EXISTS,
   USER_NOT_FOUND,
@@ -18,9 +18,9 @@ public enum AuthRefusal {
   PERMISSION_NOT_GRANTED,
   ROOT_USER_MISSING,
   ROOT_ROLE_MISSING,
-  /// It would take away the root user, or the range of a permission is not one.
+  /// The change would remove the root user or role, or a permission's range is invalid.
   INVALID_MANAGEMENT,
   PERMISSION_DENIED,
-  /// Users or roles have changed since the asking user was established.
+  /// Users or roles have changed since the user was authenticated.
   OLD_REVISION
 }

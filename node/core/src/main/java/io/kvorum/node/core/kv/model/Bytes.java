@@ -17,7 +17,7 @@ public final class Bytes implements Comparable<Bytes> {
     this.array = array;
   }
 
-  /// Wraps an array that nobody changes from now on.
+  /// Wraps the array, which must not be modified afterwards.
   public static Bytes wrap(byte[] array) {
     return array.length == 0 ? EMPTY : new Bytes(array);
   }
@@ -26,7 +26,7 @@ public final class Bytes implements Comparable<Bytes> {
     return wrap(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /// The wrapped array itself, to be read only.
+  /// Returns the wrapped array. Do not modify it.
   public byte[] array() {
     return array;
   }
@@ -39,7 +39,7 @@ public final class Bytes implements Comparable<Bytes> {
     return array.length == 0;
   }
 
-  /// The smallest byte string above this one: itself with a zero byte behind it.
+  /// The smallest byte string above this one: this one with a zero byte appended.
   public Bytes next() {
     return new Bytes(Arrays.copyOf(array, array.length + 1));
   }

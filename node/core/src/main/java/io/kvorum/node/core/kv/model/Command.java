@@ -21,7 +21,8 @@ public sealed interface Command
         AuthCommand,
         V2Command {
 
-  /// Writes one key. `ignoreValue` and `ignoreLease` keep what the key has and need it to exist.
+  /// Writes one key. `ignoreValue` and `ignoreLease` keep the current value or lease, so the key
+  /// must exist.
   record Put(
       Bytes key,
       Bytes value,
@@ -45,7 +46,7 @@ public sealed interface Command
     }
   }
 
-  /// All compares hold: the success branch, otherwise the failure branch; one revision for all.
+  /// Runs `success` if all compares hold, and `failure` otherwise. All changes share one revision.
   record Txn(List<Compare> compares, List<Operation> success, List<Operation> failure)
       implements Command, Operation {
 
@@ -76,19 +77,20 @@ public sealed interface Command
     }
   }
 
-  /// Forgets every version that is not visible at or after the revision.
+  /// Discards every version that is not visible at or after the revision.
   record Compact(long revision) implements Command {}
 
   /// Registers a lease. The proposer has chosen the id and raised the TTL to its minimum.
   record LeaseGrant(long id, long ttlSeconds) implements Command {}
 
-  /// Ends a lease and deletes its keys.
+  /// Revokes a lease and deletes its keys.
   record LeaseRevoke(long id) implements Command {}
 
-  /// Notes what is left of leases, so that a new leader does not restart them.
+  /// Records the remaining time of leases, so that a new leader does not reset them to the full
+  /// TTL.
   record LeaseCheckpoint(List<Remaining> leases) implements Command {
 
-    /// What was left of one lease.
+    /// The remaining time of one lease.
     public record Remaining(long id, long seconds) {}
 
     public LeaseCheckpoint {
@@ -99,8 +101,8 @@ public sealed interface Command
   /// Lists, raises or clears alarms.
   record AlarmRequest(Alarm.Action action, long memberId, Alarm.Type type) implements Command {}
 
-  /// A member makes its name, its client URLs and what its program can do known. Stored as the
-  /// record `Records.attributes(memberId)`, or refused by the replica before it gets here.
+  /// Publishes a member's name, client URLs and supported versions. It is stored as the record
+  /// `RecordNames.attributes(memberId)`, unless the replica refuses it first.
   record MemberAttributes(
       long memberId, String name, List<String> clientUrls, String apiVersion, int featureLevel)
       implements Command {
@@ -111,13 +113,14 @@ public sealed interface Command
   }
 
   /// The API version that all members have in common. Stored as the record
-  /// `Records.CLUSTER_VERSION`.
+  /// `RecordNames.CLUSTER_VERSION`.
   record ClusterVersion(String version) implements Command {}
 
-  /// Raises the feature level, the gate of every later change of `apply`; never lowers it.
+  /// Raises the feature level, which gates every later change to how entries are applied. It never
+  /// lowers the level.
   record FeatureLevel(int level) implements Command {}
 
-  /// Changes named records, all or none.
+  /// Changes named records atomically.
   record ChangeRecords(List<RecordChange> changes) implements Command {
 
     public ChangeRecords {
@@ -125,7 +128,8 @@ public sealed interface Command
     }
   }
 
-  /// A command with whom it is for. While auth is enabled, a command without that is nobody's.
+  /// A command with the identity of its user. While auth is enabled, a command without this wrapper
+  /// is anonymous.
   record OnBehalf(Identity identity, Command command) implements Command {
 
     public OnBehalf {

@@ -8,15 +8,15 @@ import java.util.TreeSet;
 /// Validates a request without looking at the state, before it is proposed or read.
 public final class CommandCheck {
 
-  /// With all that is nested in it, a transaction holds at most so many times the operations that
-  /// one of its branches may.
+  /// A transaction, including nested ones, holds at most this many times the operations allowed in
+  /// one branch.
   private static final int MAX_FULL_BRANCHES = 128;
 
   private CommandCheck() {}
 
-  /// The reason to refuse the command, if there is one. A transaction may hold as many compares or
-  /// operations of a branch as `maxTxnOperations`; what a nested one may hold is what its parents
-  /// left of that.
+  /// Returns the reason to refuse the command, if any. A transaction's compares and each of its
+  /// branches are limited to `maxTxnOperations`. A nested transaction gets what its parents left of
+  /// that limit.
   public static Optional<Outcome.Failure> refusal(Command command, int maxTxnOperations) {
     return switch (command) {
       case Command.Put put -> put(put);
@@ -102,11 +102,11 @@ public final class CommandCheck {
     return Optional.empty();
   }
 
-  /// What one branch, with the branches nested in it, may write.
+  /// The keys that one branch may write, including its nested branches.
   private static final class Writes {
     private final TreeSet<Bytes> puts = new TreeSet<>();
 
-    /// By their starts. Invariant: none lies within another, so their ends are in order, too.
+    /// Keyed by start. Invariant: no range contains another, so the ends are sorted too.
     private final TreeMap<Bytes, KeyRange> deletes = new TreeMap<>();
 
     /// Adds a branch; true if a key of it would be put twice, or put and deleted.

@@ -6,7 +6,7 @@ package io.kvorum.node.core.kv.model;
 public record Compare(
     Bytes key, Bytes rangeEnd, Target target, Result result, long number, Bytes value) {
 
-  /// What is compared. UNKNOWN is a target of a later protocol: it compares as equal.
+  /// What is compared. UNKNOWN is a target from a newer protocol; it compares as equal.
   public enum Target {
     VERSION,
     CREATE,
@@ -16,7 +16,7 @@ public record Compare(
     UNKNOWN
   }
 
-  /// How it is compared. UNKNOWN is a relation of a later protocol: it always holds.
+  /// How it is compared. UNKNOWN is an operator from a newer protocol; it always holds.
   public enum Result {
     EQUAL,
     GREATER,

@@ -13,10 +13,10 @@ public record Event(Kind kind, KeyValue current, @Nullable KeyValue previous) {
     DELETE
   }
 
-  /// What an event takes in memory beside keys and values.
+  /// An event's memory overhead, in addition to its keys and values.
   private static final long OVERHEAD_BYTES = 256;
 
-  /// About what it takes in memory.
+  /// The approximate size in memory.
   public long bytes() {
     return OVERHEAD_BYTES
         + current.key().length()

@@ -9,8 +9,8 @@ import io.kvorum.node.core.invariant.Invariant;
 /// one is returned only in parts, on request. Events carry previous versions only with
 /// `previousWanted`.
 ///
-/// @param fromSub the change of `fromRevision` to begin with
-/// @param inParts whether a page may end amid a revision
+/// @param fromSub the first change to read within `fromRevision`
+/// @param inParts whether a page may end in the middle of a revision
 public record EventQuery(
     long fromRevision,
     int fromSub,
@@ -26,10 +26,10 @@ public record EventQuery(
     this(fromRevision, 0, toRevision, keys, bounds, previousWanted, false);
   }
 
-  /// How much a page may hold, and how far the search for it may go.
+  /// Limits on a page's size and on the rows scanned for it.
   public record Bounds(int maxEvents, long maxBytes, int maxRows) {
 
-    /// A single revision may fill so many pages.
+    /// A single revision may fill this many pages.
     private static final int PAGES_OF_ONE_REVISION = 4;
 
     public static final Bounds DEFAULT = new Bounds(1_000, 4 << 20, 10_000);

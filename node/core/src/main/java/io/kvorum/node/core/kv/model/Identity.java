@@ -8,7 +8,7 @@ public record Identity(String user, long authRevision) {
   /// A client without token or certificate.
   public static final Identity NOBODY = new Identity("", 0);
 
-  /// The cluster itself, for what members propose on their own: no user has an empty name.
+  /// The identity of proposals that members make themselves. No user has an empty name.
   public static final Identity CLUSTER = new Identity("", 1);
 
   public boolean isCluster() {

@@ -5,11 +5,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Finds, for a key, everything registered for a range that holds it.
+/// Finds the items whose range contains a key.
 ///
-/// A treap over the ranges, ordered by start and then by end, where each node also knows the
-/// highest end below it: a search leaves out every subtree that ends too early. Equal ranges share
-/// a node.
+/// A treap over the ranges, ordered by start and then by end. Each node stores the highest end in
+/// its subtree, so a search skips subtrees that end too early. Equal ranges share a node.
 public final class IntervalIndex<T> {
   private @Nullable Node<T> root;
 
@@ -20,7 +19,7 @@ public final class IntervalIndex<T> {
     @Nullable Node<T> left;
     @Nullable Node<T> right;
 
-    /// The highest end in this subtree; null when a range is open above.
+    /// The highest end in this subtree; null when a range has no upper bound.
     @Nullable Bytes maxEnd;
 
     Node(KeyRange range) {
@@ -85,7 +84,7 @@ public final class IntervalIndex<T> {
     return updated(node);
   }
 
-  /// One tree of two, where everything in `low` is below everything in `high`.
+  /// Joins two trees. Everything in `low` must be below everything in `high`.
   private @Nullable Node<T> merged(@Nullable Node<T> low, @Nullable Node<T> high) {
     if (low == null) {
       return high;
@@ -147,7 +146,7 @@ public final class IntervalIndex<T> {
     return end.compareTo(otherEnd);
   }
 
-  /// Gives everything whose range holds the key.
+  /// Visits every item whose range contains the key.
   public void forEachOf(Bytes key, Consumer<? super T> found) {
     visit(root, key, found);
   }

@@ -3,7 +3,7 @@ package io.kvorum.node.core.kv.model;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// A range of keys `[start, end)`; without an end it is open above.
+/// A range of keys `[start, end)`; a null end means no upper bound.
 ///
 /// Invariant: a range that would be empty or reversed is `empty()`, whose end equals its start.
 public record KeyRange(Bytes start, @Nullable Bytes end) implements KeyFilter {
@@ -19,8 +19,8 @@ public record KeyRange(Bytes start, @Nullable Bytes end) implements KeyFilter {
     }
   }
 
-  /// Reads etcd's notation: no range end is the single key, one zero byte is everything from the
-  /// key on, anything else is an exclusive end.
+  /// Parses etcd's notation. An empty range end means the single key, one zero byte means all keys
+  /// from `key` on, and anything else is an exclusive end.
   public static KeyRange of(Bytes key, Bytes rangeEnd) {
     if (rangeEnd.isEmpty()) {
       return single(key);

@@ -6,7 +6,7 @@ package io.kvorum.node.core.kv.model;
 public record KeyValue(
     Bytes key, long createRevision, long modRevision, long version, long lease, Bytes value) {
 
-  /// What a delete event shows of a key.
+  /// Returns the key-value of a delete event.
   public static KeyValue deleted(Bytes key, long modRevision) {
     return new KeyValue(key, 0, modRevision, 0, 0, Bytes.EMPTY);
   }

@@ -7,7 +7,7 @@ public record Lease(long id, long ttlSeconds, long remainingSeconds) {
   /// The longest time to live that may be granted, as in etcd.
   public static final long MAX_TTL_SECONDS = 9_000_000_000L;
 
-  /// What a new leader starts the lease's clock with.
+  /// The time that a new leader gives the lease.
   public long effectiveSeconds() {
     return remainingSeconds > 0 ? remainingSeconds : ttlSeconds;
   }

@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
 /// `revision` goes into the response header. It is the store's revision after the command.
 public sealed interface Outcome {
 
-  /// An answer.
+  /// A successful response.
   sealed interface Success extends Outcome {
     long revision();
   }
 
-  /// The answer to one operation of a transaction. Its revision is the header revision of the inner
-  /// response: one above the state before the transaction from its first write on.
+  /// The response to one operation of a transaction. Its revision goes into the inner response
+  /// header, and is one higher from the transaction's first write on.
   sealed interface OperationSuccess extends Success {}
 
   /// A refusal. Nothing was changed by the command.
@@ -40,28 +40,28 @@ public sealed interface Outcome {
 
   record LeaseGranted(long revision, Lease lease) implements Success {}
 
-  /// `keys` is the number of keys that went with the lease.
+  /// `keys` is the number of keys that were deleted with the lease.
   record LeaseRevoked(long revision, long id, long keys) implements Success {}
 
   /// The keys that are attached to a lease.
   record Attached(long revision, List<Bytes> keys) implements Success {}
 
-  /// Leases unknown by now are left out.
+  /// Leases that no longer exist are omitted.
   record LeaseCheckpointed(long revision, List<Lease> leases) implements Success {}
 
   /// The alarms that match a listing, or the one that was raised or cleared.
   record Alarms(long revision, List<Alarm> alarms) implements Success {}
 
-  /// The feature level now in force.
+  /// The new feature level.
   record FeatureLevelSet(long revision, int level) implements Success {}
 
-  /// A page of history, complete up to and without the place where the next page starts.
+  /// A page of history, complete up to the start of the next page (exclusive).
   ///
-  /// @param nextSub 0 where a revision begins
+  /// @param nextSub 0 if the next page starts at a revision boundary
   record EventPage(long revision, List<Event> events, long nextRevision, int nextSub)
       implements Success {}
 
-  /// A write was done, but what it was to answer takes more memory than there is for it.
+  /// The write succeeded, but its response did not fit in memory.
   record AnswerLeftOut(long revision) implements Success {}
 
   /// A checksum over every version of every key that is retained up to `hashedRevision`.
@@ -71,25 +71,24 @@ public sealed interface Outcome {
   /// Named records were changed, or the entry held no command at all.
   record Recorded(long revision) implements Success {}
 
-  /// A change of users and roles came about, or was in force already.
+  /// Users or roles were changed, or were already as requested.
   record AccountsChanged(long revision) implements Success {}
 
-  /// A user has a token from now on, known by its digest, which is empty when tokens prove
-  /// themselves; `index` is that of the entry.
+  /// A token was issued. The digest identifies it, and is empty for signed tokens. `index` is the
+  /// entry's log index.
   record Authenticated(long revision, String user, Bytes tokenDigest, long authRevision, long index)
       implements Success {}
 
-  /// A node of the tree of API v2 was changed, or shown. `index` is that of the tree.
+  /// An API v2 node was changed or read. `index` is the v2 index.
   ///
   /// @param ended the paths of all nodes that were removed; null if there were too many to hold
   record V2Done(long revision, long index, V2Event event, @Nullable List<String> ended)
       implements Success {}
 
-  /// Nodes of API v2 have come to their end: one `V2Done` for each; null if there were too many to
-  /// hold.
+  /// API v2 nodes expired. There is one `V2Done` for each, or null if there were too many to hold.
   record V2Expired(long revision, @Nullable List<V2Done> ended) implements Success {}
 
-  /// The entry lies at or below the applied index: it had its effect before.
+  /// The entry is at or below the applied index, so it was skipped.
   record AlreadyApplied(long revision) implements Success {}
 
   /// A read below, or a compaction at or below, the compact revision.
@@ -98,7 +97,7 @@ public sealed interface Outcome {
   /// A read or compaction above the current revision.
   record FutureRevision(long currentRevision) implements Failure {}
 
-  /// Keeping value or lease of a key that does not exist; also an operation that names no kind.
+  /// A put with `ignoreValue` or `ignoreLease` found no key. Also used for an empty operation.
   record KeyNotFound() implements Failure {}
 
   record LeaseNotFound(long id) implements Failure {}
@@ -123,11 +122,11 @@ public sealed interface Outcome {
 
   record TooManyOperations(int limit) implements Failure {}
 
-  /// A read whose answer takes more memory than there is for it. Reads only: what a command does
-  /// never depends on the memory of a member.
+  /// The response does not fit in memory. Only reads fail this way: a command's effect never
+  /// depends on a member's memory.
   record AnswerTooLarge() implements Failure {}
 
-  /// A transaction reads more than one may, see [TxnWork].
+  /// A transaction exceeds its read limit, see [TxnWork].
   record TooMuchWork() implements Failure {}
 
   /// The first revision asked for has more changes than a page may hold.
@@ -136,13 +135,13 @@ public sealed interface Outcome {
   /// Users, roles and permissions do not allow it.
   record Unauthorized(AuthRefusal reason) implements Failure {}
 
-  /// What API v2 asked for cannot be done. `index` is that of the tree.
+  /// An API v2 request was refused. `index` is the v2 index.
   ///
-  /// @param cause the path or the comparison that stands against it
+  /// @param cause the offending path or the failed comparison
   record V2Refused(V2Event.Action action, V2Refusal reason, String cause, long index)
       implements Failure {}
 
-  /// The entry holds no command; it leaves nothing behind but its index.
+  /// The entry holds no valid command. Only the applied index advances.
   record Unreadable(String reason) implements Failure {}
 
   /// The entry needs a feature level that the cluster has not reached.

@@ -10,7 +10,7 @@ public record Permission(Type type, Bytes key, Bytes rangeEnd) {
     READ_WRITE
   }
 
-  /// The range may be granted: it has a first key, and something in it.
+  /// Whether the range may be granted: it has a start key and is not empty.
   public boolean isValid() {
     return !key.isEmpty() && !range().isEmpty();
   }

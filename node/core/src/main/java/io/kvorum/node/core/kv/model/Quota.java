@@ -38,7 +38,7 @@ public final class Quota {
     return PUT_OVERHEAD + put.key().length() + put.value().length();
   }
 
-  /// The dearer of its branches.
+  /// The cost of the more expensive branch.
   private static long txn(Command.Txn txn) {
     return Math.max(branch(txn.success()), branch(txn.failure()));
   }

@@ -30,7 +30,7 @@ public record RangeQuery(
     VALUE
   }
 
-  /// Inclusive bounds of the revisions of the keys wanted; 0 is unset.
+  /// Inclusive bounds on the revisions of the returned keys; 0 means unset.
   public record RevisionFilter(long minMod, long maxMod, long minCreate, long maxCreate) {
 
     public static final RevisionFilter NONE = new RevisionFilter(0, 0, 0, 0);
@@ -48,12 +48,12 @@ public record RangeQuery(
     }
   }
 
-  /// The present version of one key.
+  /// Reads the current version of one key.
   public static RangeQuery of(Bytes key) {
     return of(key, Bytes.EMPTY);
   }
 
-  /// The present versions of a range in etcd's notation.
+  /// Reads the current versions of a range in etcd's notation.
   public static RangeQuery of(Bytes key, Bytes rangeEnd) {
     return new RangeQuery(
         key, rangeEnd, 0, 0, SortOrder.NONE, SortTarget.KEY, false, false, RevisionFilter.NONE);
@@ -91,12 +91,12 @@ public record RangeQuery(
     return KeyRange.of(key, rangeEnd);
   }
 
-  /// Whether the answer comes in key order as it is read, so that a limit ends the walk early.
+  /// Whether the scan can stop at the limit, because the result is unfiltered and in key order.
   public boolean endsAtLimit() {
     return limit > 0 && isInKeyOrder() && filter.isNone();
   }
 
-  /// Key order is what a walk yields: no sorting needed.
+  /// Whether the result needs no sorting, because a walk yields keys in this order.
   public boolean isInKeyOrder() {
     return target == SortTarget.KEY && order != SortOrder.DESCEND;
   }

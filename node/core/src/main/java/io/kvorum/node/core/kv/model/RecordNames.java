@@ -6,18 +6,18 @@ public final class RecordNames {
   /// The text of the last `Command.ClusterVersion`.
   public static final Bytes CLUSTER_VERSION = Bytes.utf8("cluster-version");
 
-  /// What the names of all members' attributes start with.
+  /// The name prefix of the members' attributes.
   public static final Bytes ATTRIBUTES = Bytes.utf8("attributes/");
 
-  /// What the names of the members' own records start with, and those of removed members.
+  /// The name prefixes of member records and of removed members.
   public static final Bytes MEMBERS = Bytes.utf8("member/");
 
   public static final Bytes REMOVED = Bytes.utf8("removed/");
 
   private RecordNames() {}
 
-  /// Whether a record says who the members are or what they can do: no command changes those by
-  /// name.
+  /// Whether a record describes the members or their versions. `Command.ChangeRecords` must not
+  /// change those.
   public static boolean isOfMembers(Bytes name) {
     String text = name.toString();
     return name.equals(CLUSTER_VERSION)
@@ -26,7 +26,7 @@ public final class RecordNames {
         || text.startsWith(REMOVED.toString());
   }
 
-  /// Where the last `Command.MemberAttributes` of a member stands, as that command encoded by
+  /// The name of the record with a member's last `Command.MemberAttributes`, encoded by
   /// `CommandCodec.encodeAttributes`.
   public static Bytes attributes(long memberId) {
     return Bytes.utf8("attributes/" + String.format("%016x", memberId));

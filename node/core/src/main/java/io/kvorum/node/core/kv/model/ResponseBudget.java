@@ -5,16 +5,16 @@ package io.kvorum.node.core.kv.model;
 @FunctionalInterface
 public interface ResponseBudget {
 
-  /// For who knows that the answer is small.
+  /// No limit, for callers that know the response is small.
   ResponseBudget ENDLESS = _ -> true;
 
-  /// What a key with its value takes beside their bytes, in all the forms it has on its way.
+  /// The memory overhead of one key-value, summed over all its forms on the way to the client.
   int OVERHEAD_BYTES = 256;
 
-  /// Takes so many bytes more; false if there is no room for them.
+  /// Reserves this many more bytes; false if they do not fit.
   boolean maybeTake(long bytes);
 
-  /// Takes what a key with its value needs.
+  /// Reserves the memory for one key-value.
   default boolean maybeTake(KeyValue kv) {
     return maybeTake((long) OVERHEAD_BYTES + kv.key().length() + kv.value().length());
   }

@@ -10,10 +10,10 @@ import java.util.function.Consumer;
 /// (`MeteredSnapshot`), and one that writes gets a dry run before it is proposed.
 public final class TxnWork {
 
-  /// Locks, elections and the API server of Kubernetes need fewer.
+  /// Locks, elections and the Kubernetes API server need fewer.
   private static final int SLIGHT_RANGES = 4;
 
-  /// More than a transaction without nested ones holds, unless `--max-txn-ops` was raised.
+  /// More than a transaction can hold without nesting, unless `--max-txn-ops` was raised.
   private static final int SLIGHT_OPERATIONS = 400;
 
   private static final int OPERATION_BYTES = 128;
@@ -48,17 +48,17 @@ public final class TxnWork {
     txn.compares().forEach(compare -> bytes += compare.value().length());
   }
 
-  /// Whether it costs about as much as a single request can, whatever the state is.
+  /// Whether it costs no more than a few ordinary requests, in any state.
   public boolean isSlight() {
     return ranges <= SLIGHT_RANGES && operations <= SLIGHT_OPERATIONS;
   }
 
-  /// Compares and operations.
+  /// The number of compares and operations.
   long operations() {
     return operations;
   }
 
-  /// About the memory that the transaction itself takes.
+  /// The approximate memory of the transaction itself.
   public int bytes() {
     return bytes;
   }

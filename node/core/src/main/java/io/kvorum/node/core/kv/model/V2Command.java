@@ -8,8 +8,8 @@ public sealed interface V2Command extends Command {
   /// When the proposer made the command.
   long now();
 
-  /// A request has no room for more. Each directory above a node has a row with its own path, so
-  /// that a path costs up to a quarter of its length squared.
+  /// No request can hold a longer path. Each ancestor directory has a row with its own path, so a
+  /// path costs up to a quarter of its length squared.
   int MAX_PATH_LENGTH = 16 * 1024;
 
   static boolean isPath(String text) {
@@ -20,9 +20,9 @@ public sealed interface V2Command extends Command {
             && text.length() <= MAX_PATH_LENGTH);
   }
 
-  /// How long what is written lives.
+  /// When the written node expires.
   ///
-  /// @param refresh keeps the value, and tells no watcher
+  /// @param refresh keeps the value and notifies no watcher
   record Lifetime(long expiration, boolean refresh) {
     public static final Lifetime ENDLESS = new Lifetime(0, false);
   }
@@ -31,7 +31,8 @@ public sealed interface V2Command extends Command {
   record Set(String path, boolean directory, String value, Lifetime lifetime, long now)
       implements V2Command {}
 
-  /// Creates what must not exist; a unique child of the path with its index for a name.
+  /// Creates a node that must not exist yet. With `unique`, it creates a child of the path, named
+  /// after the new index.
   record Create(
       String path, boolean directory, String value, boolean unique, Lifetime lifetime, long now)
       implements V2Command {}
@@ -39,7 +40,7 @@ public sealed interface V2Command extends Command {
   /// Changes value and lifetime of a file, or the lifetime of a directory.
   record Update(String path, String value, Lifetime lifetime, long now) implements V2Command {}
 
-  /// What a node must be like; empty and 0 ask for nothing.
+  /// The conditions that a node must meet. An empty value or an index of 0 matches anything.
   record Expected(String value, long index) {}
 
   record CompareAndSwap(String path, Expected expected, String value, Lifetime lifetime, long now)
@@ -49,6 +50,6 @@ public sealed interface V2Command extends Command {
 
   record CompareAndDelete(String path, Expected expected, long now) implements V2Command {}
 
-  /// Ends every node whose time has come.
+  /// Deletes every node that has expired.
   record Expire(long now) implements V2Command {}
 }

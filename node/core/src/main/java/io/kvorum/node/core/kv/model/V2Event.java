@@ -25,18 +25,18 @@ public record V2Event(Action action, V2Node node, @Nullable V2Node previous, boo
       this.text = text;
     }
 
-    /// The name in answers.
+    /// The name in responses.
     public String text() {
       return text;
     }
   }
 
-  /// The index that the change made.
+  /// The v2 index of the change.
   public long index() {
     return node.modifiedIndex();
   }
 
-  /// Whether a whole directory ended.
+  /// Whether a directory was deleted or expired.
   public boolean endsDirectory() {
     return previous != null
         && previous.directory()

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 /// @param path "" for the root
 /// @param value null for a directory, and for a removed node
 /// @param expiration in nanoseconds since 1970; 0: never
-/// @param ttlSeconds what is left until then, rounded up
-/// @param children of a directory, as far as they were asked for; sorted by name
+/// @param ttlSeconds the time until expiration, rounded up
+/// @param children the requested children of a directory, sorted by name
 public record V2Node(
     String path,
     @Nullable String value,
@@ -26,7 +26,7 @@ public record V2Node(
     children = List.copyOf(children);
   }
 
-  /// The seconds from a moment to another, rounded up; below 0 towards 0.
+  /// The seconds between two times. Positive values round up, negative ones towards 0.
   public static long seconds(long from, long to) {
     long left = to - from;
     return left > 0 ? (left - 1) / NANOS + 1 : left / NANOS;

@@ -9,7 +9,7 @@ import io.kvorum.node.core.kv.store.Rows;
 /// in key order and does not copy values.
 public final class ChangeSizes implements WalkedChange, AutoCloseable {
 
-  /// The numbers in front of a value: five varints of ten bytes or less.
+  /// The maximum size of the fields before a value: five varints of up to ten bytes.
   private static final int HEAD_BYTES = 50;
 
   private static final int INITIAL_KEY_BYTES = 64;

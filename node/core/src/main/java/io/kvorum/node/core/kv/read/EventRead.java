@@ -14,12 +14,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Reads a page of events: first the wanted rows of history, then their values in one go.
+/// Reads a page of events: first the matching history rows, then their values in bulk.
 record EventRead(ReadView view, EventQuery query) {
 
-  /// The wanted rows up to and without a place.
+  /// The matching rows before the position `(nextRevision, nextSub)`.
   ///
-  /// @param atTooWide whether it is a revision that is too wide
+  /// @param atTooWide whether the scan stopped at a revision with too many changes
   private record Found(List<HistoryRow> rows, long nextRevision, int nextSub, boolean atTooWide) {}
 
   Outcome page() {
@@ -63,8 +63,8 @@ record EventRead(ReadView view, EventQuery query) {
     return new Outcome.EventPage(view.revision(), events, nextRevision, nextSub);
   }
 
-  /// Ends where a new revision begins, since the events of one revision stay together, unless parts
-  /// are asked for.
+  /// Stops at a revision boundary, so that a revision's events stay together, unless the query
+  /// allows parts.
   private Found find() {
     long last = Math.min(query.toRevision(), view.revision());
     var rows = new ArrayList<HistoryRow>();

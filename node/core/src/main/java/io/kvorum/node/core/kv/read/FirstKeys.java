@@ -11,16 +11,16 @@ import java.util.PriorityQueue;
 /// Selects the first keys in a query's sort order, up to its limit. Ties stay in key order.
 final class FirstKeys {
 
-  /// A key as the walk found it; `place` counts the keys before it.
+  /// A key from the walk. `place` is the number of keys before it.
   private record Found(KeyValue kv, long place) {}
 
   private final RangeQuery query;
   private final Comparator<Found> order;
 
-  /// Unlimited: all of them, as they came.
+  /// Without a limit: all keys, in walk order.
   private final List<Found> all = new ArrayList<>();
 
-  /// Limited: what comes last in front, to be given up for what comes before it.
+  /// With a limit: the best keys so far. The head sorts last and is evicted first.
   private final PriorityQueue<Found> first;
 
   private long places;
@@ -52,10 +52,10 @@ final class FirstKeys {
     return Comparator.comparing(Found::kv, wanted).thenComparing(byPlace);
   }
 
-  /// Takes note of the next key of the walk; false if there is no room for it.
+  /// Adds the walk's next key; false if it does not fit in the budget.
   ///
-  /// A key that another one gives way to takes no room of its own, so with a limit the room taken
-  /// is about that of the answer.
+  /// A key that evicts another reuses its reservation, so with a limit the total is about the size
+  /// of the response.
   boolean maybeAdd(KeyValue kv, ResponseBudget room) {
     var found = new Found(kept(kv), places++);
     if (query.limit() <= 0) {
@@ -76,7 +76,7 @@ final class FirstKeys {
     return more <= 0 || room.maybeTake(more);
   }
 
-  /// Values that are neither shown nor compared are not kept.
+  /// Drops the value if it is neither returned nor used for sorting.
   private KeyValue kept(KeyValue kv) {
     boolean compared = query.target() == RangeQuery.SortTarget.VALUE;
     return query.keysOnly() && !compared ? kv.withoutValue() : kv;

@@ -77,7 +77,7 @@ record HistoryHash(ReadView view, long upTo, long visibleAt) {
     }
   }
 
-  /// The version that the row wrote; null if a compaction has removed it or is going to.
+  /// The version that the row wrote; null if a compaction has removed it or will.
   private @Nullable StoredVersion stored(
       HistoryRow row, byte @Nullable [] liveRow, boolean compacted) {
     StoredVersion live = liveRow == null ? null : Rows.live(liveRow);

@@ -23,8 +23,8 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
 
   /// One change.
   ///
-  /// @param sub its place among the changes of its revision
-  /// @param isDeletion whether it ended the key, which then is all that is there of `current`
+  /// @param sub its index among the changes of its revision
+  /// @param isDeletion whether it deleted the key; `current` then holds only the key and revision
   public record Change(int sub, boolean isDeletion, KeyValue current) {
 
     public long main() {
@@ -47,21 +47,21 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
   private final RowBuffer keys = new RowBuffer(MAX_KEY_BYTES);
   private final RowBuffer values = new RowBuffer(MAX_VALUE_BYTES);
 
-  /// The changes in hand, in the order of history; the first `count` of them.
+  /// The buffered changes in history order. The first `count` are valid.
   private Slot[] slots = new Slot[0];
 
-  /// Those of them that are looked up.
+  /// The buffered changes whose values are looked up.
   private Slot[] wanted = new Slot[0];
 
   private int count;
   private int at = -1;
 
-  /// How many changes are read at once, and whether that was too many for their values.
+  /// How many changes are read at once, and whether their values overflowed the buffer last time.
   private int rowsAtOnce = FIRST_ROWS;
 
   private boolean hadNoRoom;
 
-  /// A change in hand. Its key and value are parts of the buffers.
+  /// A buffered change. Its key and value are ranges in the buffers.
   private static final class Slot {
     long main;
     int sub;
@@ -77,14 +77,14 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
     /// Whether its value is still to be looked up.
     boolean isLate;
 
-    /// Where the value stands if it was late.
+    /// The value, if it was looked up individually.
     byte @Nullable [] lateValue;
 
     int keyLength() {
       return keyTo - keyFrom;
     }
 
-    /// As a deletion stays.
+    /// Resets the fields to those of a deletion.
     void clear() {
       create = 0;
       version = 0;
@@ -93,7 +93,7 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
       valueTo = 0;
     }
 
-    /// Takes over the row that is in the buffer from where the reader is, up to its end.
+    /// Parses the buffered row from the reader's position up to `end`.
     void take(ByteReader row, int end) {
       create = row.varint();
       version = row.varint();
@@ -179,7 +179,7 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
     slot.clear();
   }
 
-  /// Most are live; the others have been overwritten or deleted since.
+  /// Looks in LIVE first, where most values are. The others were overwritten or deleted since.
   private void readValues(int puts) {
     byte[] array = keys.array();
     Arrays.sort(wanted, 0, puts, newestFirstByKey(array));
@@ -200,7 +200,7 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
         hadNoRoom ? Math.max(MIN_ROWS, rowsAtOnce / 2) : Math.min(MAX_ROWS, 2 * rowsAtOnce);
   }
 
-  /// The order of VERSIONS, and that of LIVE as far as there is one.
+  /// The order of VERSIONS. LIVE has the same order, with one row per key.
   private static Comparator<Slot> newestFirstByKey(byte[] array) {
     return (a, b) -> {
       int order = Arrays.compareUnsigned(array, a.keyFrom, a.keyTo, array, b.keyFrom, b.keyTo);
@@ -211,7 +211,7 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
     };
   }
 
-  /// False if what is live is a later version.
+  /// Returns false if the live row is a later version.
   private boolean maybeTakeLive(Slot slot) {
     int from = values.used();
     if (!values.maybeAddValue(live.row())) {
@@ -255,7 +255,7 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
     return Bytes.wrap(Arrays.copyOfRange(keys.array(), slot.keyFrom, slot.keyTo));
   }
 
-  /// The change it is on.
+  /// The current change.
   public Change change() {
     Slot slot = slots[at];
     Bytes key = keyOf(slot);
@@ -274,12 +274,12 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
     return late == null ? values.array() : late;
   }
 
-  /// Copies its key to a place in the array.
+  /// Copies the current key into the array at offset `from`.
   public void copyKey(byte[] into, int from) {
     System.arraycopy(keys.array(), slots[at].keyFrom, into, from, keyLength());
   }
 
-  /// Copies its value to a place in the array.
+  /// Copies the current value into the array at offset `from`.
   public void copyValue(byte[] into, int from) {
     System.arraycopy(valueArray(), slots[at].valueFrom, into, from, valueLength());
   }

@@ -30,12 +30,13 @@ public final class KeyCounts {
   /// buckets.
   static final int MAX_BUCKET = 1_024;
 
-  /// What a split leaves in each part, and a merge in the whole, so that neither undoes the other.
+  /// The size of a bucket after a split, and the limit for a merge, so that neither undoes the
+  /// other.
   private static final int HALF_BUCKET = MAX_BUCKET / 2;
 
   private static final int SMALL_BUCKET = MAX_BUCKET / 4;
 
-  /// A walk over keys, to count those of a part of a bucket.
+  /// Counts the keys in part of a bucket by walking them.
   @FunctionalInterface
   public interface Counter {
     long count(KeyRange range);
@@ -122,10 +123,10 @@ public final class KeyCounts {
 
     private KeyCounts counts;
 
-    /// What is not yet part of `counts`, by boundary: most batches change a bucket many times.
+    /// Changes not yet in `counts`, by boundary. Most batches change a bucket many times.
     private final TreeMap<byte[], Long> deltas = new TreeMap<>(Arrays::compareUnsigned);
 
-    /// The buckets whose rows are no longer right.
+    /// The buckets whose stored rows are out of date.
     private final TreeSet<byte[]> changed = new TreeSet<>(Arrays::compareUnsigned);
 
     public Edit(KeyCounts counts) {
@@ -148,7 +149,7 @@ public final class KeyCounts {
       return counts;
     }
 
-    /// Splits and merges what has grown or shrunk out of bounds, and writes what has changed.
+    /// Splits large buckets, merges small ones, and writes the changed rows.
     public KeyCounts write(KvStore.Batch batch, Keyspace keys) {
       counts();
       for (byte[] boundary : changed.toArray(byte[][]::new)) {
@@ -220,7 +221,7 @@ public final class KeyCounts {
     }
   }
 
-  /// Whether another walk finds the same counts; for tests.
+  /// Whether a walk over the keys finds the same counts; for tests.
   public boolean agreesWith(Keyspace keys) {
     byte[] boundary = Rows.NOTHING;
     while (boundary != null) {

@@ -10,7 +10,7 @@ public interface Keyspace {
 
   @Nullable StoredVersion get(Bytes key);
 
-  /// A walk up the keys of the range, to be closed by its user.
+  /// Iterates over the range in ascending order. The caller must close the walk.
   KeyWalk walk(KeyRange range);
 
   /// The exact number of keys in the range.

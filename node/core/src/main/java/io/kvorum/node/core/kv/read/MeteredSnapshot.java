@@ -12,19 +12,19 @@ final class MeteredSnapshot implements KvStore.Snapshot {
 
   private static final long ALLOWANCE_BYTES = 512 << 20;
 
-  /// The step to a row takes about as long as reading so many bytes.
+  /// Moving to a row takes about as long as reading this many bytes.
   private static final long ROW_BYTES = 256;
 
   private final KvStore.Snapshot snapshot;
   private long leftBytes;
 
-  /// Thrown by the read that is one too many.
+  /// Thrown by the read that exceeds the limit.
   static final class Exhausted extends RuntimeException {
     private static final long serialVersionUID = 1L;
   }
 
-  /// @param keys how many the snapshot holds
-  /// @param bytes what they take, with their history
+  /// @param keys the number of keys in the snapshot
+  /// @param bytes their size, including history
   MeteredSnapshot(KvStore.Snapshot snapshot, long keys, long bytes) {
     this.snapshot = snapshot;
     this.leftBytes = ALLOWANCE_BYTES + keys * ROW_BYTES + bytes;
@@ -86,7 +86,7 @@ final class MeteredSnapshot implements KvStore.Snapshot {
       return charged(cursor.seek(key));
     }
 
-    /// The store has read the row, whether anybody asks for it or not.
+    /// Charges for the row even if the caller ignores it, because the store has read it.
     private boolean charged(boolean onRow) {
       charge(1, onRow ? cursor.key(Rows.NOTHING, 0) + cursor.value(Rows.NOTHING, 0) : 0);
       return onRow;

@@ -7,7 +7,7 @@ import java.util.Arrays;
 /// step; any other costs a seek.
 final class NearSearch implements AutoCloseable {
 
-  /// A seek costs about as much as so many steps.
+  /// A seek costs about as much as this many steps.
   private static final int MAX_STEPS = 8;
 
   private static final int INITIAL_KEY_BYTES = 64;
@@ -19,10 +19,10 @@ final class NearSearch implements AutoCloseable {
   /// Whether the cursor is on a row, whose key then is `key`.
   private boolean isOnRow;
 
-  /// Whether nothing lies between the key asked for last and the cursor.
+  /// Whether no row lies between the last requested key and the cursor.
   private boolean isRightBehind;
 
-  /// How many steps are tried before a seek: fewer where they have not led there.
+  /// How many steps to try before a seek. It shrinks when stepping fails to reach the key.
   private int steps = MAX_STEPS;
 
   NearSearch(KvStore.Cursor cursor) {
@@ -34,14 +34,14 @@ final class NearSearch implements AutoCloseable {
     return cursor;
   }
 
-  /// The next key may be below the one before it.
+  /// Allows the next key to be below the previous one.
   void beginAnew() {
     isRightBehind = false;
     steps = MAX_STEPS;
   }
 
-  /// Moves to the row with the key; false if there is none. The key is not below that asked for
-  /// before it.
+  /// Moves to the row with the key; false if there is none. The key must not be below the previous
+  /// one.
   boolean find(byte[] array, int from, int to) {
     int order = order(array, from, to);
     if (order > 0 && isRightBehind) {
@@ -65,7 +65,7 @@ final class NearSearch implements AutoCloseable {
     return order == 0;
   }
 
-  /// How the cursor's key compares; behind the last row it is above all.
+  /// Compares the cursor's key with the given one. An exhausted cursor is above every key.
   private int order(byte[] array, int from, int to) {
     return isOnRow ? Arrays.compareUnsigned(key, 0, keyLength, array, from, to) : 1;
   }

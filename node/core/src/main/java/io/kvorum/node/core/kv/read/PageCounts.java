@@ -26,7 +26,8 @@ public final class PageCounts {
     counts.put(new Page(revision, key, rangeEnd), count);
   }
 
-  /// The number of keys at the revision from `key` up to the end of the range, or -1 if forgotten.
+  /// The number of keys at the revision from `key` up to the end of the range, or -1 if it is not
+  /// cached.
   synchronized long find(long revision, Bytes key, Bytes rangeEnd) {
     Long count = counts.get(new Page(revision, key, rangeEnd));
     return count == null ? -1 : count;

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// @param current the revision that `present` shows
 public record PastKeys(PresentKeys present, long revision, long current) implements Keyspace {
 
-  /// Counting by what has changed since keeps the changed keys in memory; beyond this the count
-  /// walks the range instead.
+  /// Counting from the later changes holds the changed keys in memory. Above this limit, the range
+  /// is walked instead.
   private static final int MAX_CHANGED_KEYS = 100_000;
 
   @Override
@@ -75,7 +75,7 @@ public record PastKeys(PresentKeys present, long revision, long current) impleme
     return difference;
   }
 
-  /// The version on whose row the cursor stands; null for a tombstone.
+  /// The version under the cursor; null for a tombstone.
   static @Nullable StoredVersion version(KvStore.Cursor versions) {
     byte[] row = versions.value();
     if (Rows.isTombstone(row)) {
@@ -96,7 +96,7 @@ public record PastKeys(PresentKeys present, long revision, long current) impleme
     private final long revision;
     private boolean begun;
 
-    /// Where each of the two stands; null behind its end.
+    /// The current key of each cursor; null once it is exhausted.
     private @Nullable Bytes liveKey;
 
     private @Nullable Bytes versionsKey;

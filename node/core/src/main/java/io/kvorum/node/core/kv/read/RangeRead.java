@@ -25,9 +25,9 @@ public final class RangeRead {
     this.room = room;
   }
 
-  /// Answers from the keys at the revision; null if there is no room for the answer. Counts of
-  /// pages are looked up and remembered only when the revision is one that never changes any more,
-  /// not in the middle of a transaction.
+  /// Answers from the keys at the revision; null if the response does not fit in the budget.
+  /// `counts` is given only for a revision that can no longer change, not in the middle of a
+  /// transaction.
   public static @Nullable RangeResult answer(
       Keyspace keys,
       RangeQuery query,
@@ -47,7 +47,7 @@ public final class RangeRead {
     return query.endsAtLimit() ? read.page(revision, counts) : read.whole();
   }
 
-  /// Reads what an answer would, and keeps nothing of it.
+  /// A dry run: reads the rows that `answer` would read, and discards them.
   static void rehearse(Keyspace keys, RangeQuery query) {
     if (query.rangeEnd().isEmpty()) {
       keys.get(query.key());
@@ -77,7 +77,7 @@ public final class RangeRead {
     return room.maybeTake(shown) ? new RangeResult(List.of(shown), false, 1) : null;
   }
 
-  /// Walks no further than the limit; the count comes from elsewhere.
+  /// Stops walking at the limit, and computes the count separately.
   private @Nullable RangeResult page(long revision, @Nullable PageCounts counts) {
     var kvs = new ArrayList<KeyValue>();
     boolean more = false;
@@ -112,7 +112,7 @@ public final class RangeRead {
     return known >= 0 ? known : keys.count(query.range());
   }
 
-  /// Walks the whole range, because what comes first is known only at its end.
+  /// Walks the whole range, because the first keys in sort order are known only at the end.
   private @Nullable RangeResult whole() {
     var first = new FirstKeys(query);
     long count = 0;

@@ -54,7 +54,7 @@ public final class ReadView implements AutoCloseable {
     bytesRemoved = CompactionProgress.read(snapshot).bytes();
   }
 
-  /// What is in memory.
+  /// The state that is kept in memory.
   public record Facts(List<Alarm> alarms, Accounts accounts) {}
 
   /// Retains the view for one more reader, unless the last one has already closed it.
@@ -89,7 +89,7 @@ public final class ReadView implements AutoCloseable {
     return state.featureLevel();
   }
 
-  /// The bytes that the retained keys, values and history take: what the quota is compared with.
+  /// The size of the retained keys, values and history. The quota applies to this number.
   public long bytesInUse() {
     return BASE_BYTES + state.bytesAdded() - bytesRemoved;
   }
@@ -99,7 +99,7 @@ public final class ReadView implements AutoCloseable {
     return present.counts().total();
   }
 
-  /// Answers a range however large: `Ranged`, `RevisionCompacted` or `FutureRevision`.
+  /// Answers a range without a memory limit: `Ranged`, `RevisionCompacted` or `FutureRevision`.
   public Outcome range(RangeQuery query, PageCounts counts) {
     return range(query, counts, ResponseBudget.ENDLESS);
   }
@@ -114,7 +114,7 @@ public final class ReadView implements AutoCloseable {
     return ranged == null ? new Outcome.AnswerTooLarge() : ranged;
   }
 
-  /// Null if there is no room for the answer.
+  /// Returns null if the response does not fit in the budget.
   Outcome.@Nullable Ranged maybeRanged(RangeQuery query, PageCounts counts, ResponseBudget room) {
     boolean isPast = query.revision() > 0 && query.revision() < revision();
     Keyspace keys = isPast ? past(query.revision()) : present;
@@ -134,8 +134,8 @@ public final class ReadView implements AutoCloseable {
     }
   }
 
-  /// Whether a transaction that writes would read no more of this state than one may. Finds out by
-  /// reading it: slow.
+  /// Whether a writing transaction would stay within the read limit on this state. This is slow,
+  /// because it performs the reads.
   public boolean affords(Command.Txn txn) {
     MeteredSnapshot meter = meter();
     ReadView metered = through(meter);
@@ -145,7 +145,7 @@ public final class ReadView implements AutoCloseable {
           txn,
           operation -> {
             if (operation instanceof RangeQuery query) {
-              // A range also passes over the keys that the transaction has touched before it.
+              // A range also scans the keys that the transaction touched earlier.
               meter.charge(
                   touched.tailSet(query.key()).stream().takeWhile(query.range()::wants).count(), 0);
               RangeRead.rehearse(metered.keysAt(query.revision()), query);
@@ -164,7 +164,7 @@ public final class ReadView implements AutoCloseable {
     return new MeteredSnapshot(snapshot, keys(), bytesInUse());
   }
 
-  /// This view, read through a meter. It is not to be closed.
+  /// Returns this view with metered reads. Do not close the result.
   private ReadView through(MeteredSnapshot meter) {
     return new ReadView(meter, state, facts, present.counts());
   }
@@ -173,8 +173,8 @@ public final class ReadView implements AutoCloseable {
     return asked > 0 ? past(Math.min(asked, revision())) : present;
   }
 
-  /// About so many rows are looked at to answer; found without reading any. For a caller that must
-  /// not block and hands big reads over.
+  /// Estimates the rows that the query scans, without reading any. A caller that must not block
+  /// uses it to hand off large reads.
   public long maxRowsOf(RangeQuery query) {
     KeyRange range = query.range();
     if (range.isEmpty() || query.rangeEnd().isEmpty()) {
@@ -188,7 +188,7 @@ public final class ReadView implements AutoCloseable {
     return shown + estimateCount(query, inRange);
   }
 
-  /// A count walks parts of two buckets; at an earlier revision also what has changed since.
+  /// A count walks parts of two buckets. At an earlier revision, it also walks the changes since.
   private long estimateCount(RangeQuery query, long inRange) {
     long parts = Math.min(2 * KeyCounts.MAX_BUCKET, inRange);
     boolean isPast = query.revision() > 0 && query.revision() < revision();
@@ -225,18 +225,17 @@ public final class ReadView implements AutoCloseable {
         : new EventRead(this, query).page();
   }
 
-  /// Everything that is retained, in the order of history; to be closed before the view.
+  /// Iterates over all retained changes in history order. Close the walk before the view.
   public HistoryWalk history() {
     return new HistoryWalk(snapshot);
   }
 
-  /// The same changes in the order of their keys, without the keys' and values' bytes; to be closed
-  /// before the view.
+  /// Iterates over the same changes in key order, with sizes only. Close it before the view.
   public ChangeSizes changeSizes() {
     return new ChangeSizes(snapshot);
   }
 
-  /// The compact revision up to which obsolete versions are gone from what is retained.
+  /// The compact revision up to which obsolete versions are deleted.
   public long removedUpTo() {
     return CompactionProgress.read(snapshot).finished();
   }
@@ -273,7 +272,7 @@ public final class ReadView implements AutoCloseable {
     return all ? new Outcome.Attached(revision(), keys) : new Outcome.AnswerTooLarge();
   }
 
-  /// Whether all keys attached to a lease are such.
+  /// Whether all keys attached to a lease match the predicate.
   public boolean allAttached(long lease, Predicate<Bytes> such) {
     return MetaRows.allAttached(snapshot, lease, such);
   }
@@ -283,7 +282,7 @@ public final class ReadView implements AutoCloseable {
     return facts.alarms();
   }
 
-  /// The users and roles, and whether they are in force.
+  /// The users and roles, and whether auth is enabled.
   public Accounts accounts() {
     return facts.accounts();
   }
@@ -293,7 +292,7 @@ public final class ReadView implements AutoCloseable {
     return Optional.ofNullable(snapshot.get(Space.META, row)).map(Bytes::wrap);
   }
 
-  /// The records whose names start so, sorted by name.
+  /// The records whose names start with the prefix, sorted by name.
   public List<NamedRecord> records(Bytes prefix) {
     return MetaRows.records(snapshot, prefix);
   }

@@ -14,8 +14,8 @@ public record ReadableRevisions(long compactRevision, long currentRevision) {
     return revision <= 0 ? null : outOfBounds(revision);
   }
 
-  /// As [#refusal], for a read within a transaction, where etcd takes no negative number for the
-  /// current revision.
+  /// Like [#refusal], but in a transaction, where etcd does not treat a negative revision as the
+  /// current one.
   public Outcome.@Nullable Failure refusalInTxn(long revision) {
     return revision == 0 ? null : outOfBounds(revision);
   }

@@ -13,12 +13,12 @@ final class RowBuffer {
   private byte[] array = new byte[INITIAL_BYTES];
   private int used;
 
-  /// @param maxBytes how much `maybeAddValue` takes
+  /// @param maxBytes the limit for `maybeAddValue`
   RowBuffer(int maxBytes) {
     this.maxBytes = maxBytes;
   }
 
-  /// Everything up to `used`; another one after something was added.
+  /// The content, valid up to `used`. Adding a value may replace the array.
   byte[] array() {
     return array;
   }
@@ -27,12 +27,12 @@ final class RowBuffer {
     return used;
   }
 
-  /// Forgets what stands behind a place.
+  /// Truncates the buffer to this length.
   void cutTo(int length) {
     used = length;
   }
 
-  /// Adds the value that the cursor is on, however long it is.
+  /// Appends the cursor's value, regardless of the limit.
   void addValue(KvStore.Cursor cursor) {
     int length = cursor.value(array, used);
     if (length > array.length - used) {
@@ -42,7 +42,7 @@ final class RowBuffer {
     used += length;
   }
 
-  /// Adds the value that the cursor is on, unless that is too much.
+  /// Appends the cursor's value; false if it would exceed the limit.
   boolean maybeAddValue(KvStore.Cursor cursor) {
     int length = cursor.value(array, used);
     if (length > array.length - used) {

@@ -39,7 +39,7 @@ record TxnRead(ReadView view, PageCounts counts, ResponseBudget room) {
     return null;
   }
 
-  /// Null if there is no room for the answers.
+  /// Returns null if the responses do not fit in the budget.
   private Outcome.@Nullable TxnDone read(TxnPath path) {
     var nested = path.nested().iterator();
     List<Outcome.OperationSuccess> responses = new ArrayList<>();

@@ -7,10 +7,10 @@ public interface WalkedChange {
   /// The revision it was made in.
   long main();
 
-  /// Its place among the changes of that revision.
+  /// Its index among the changes of that revision.
   int sub();
 
-  /// Whether it ended the key.
+  /// Whether it deleted the key.
   boolean isDeletion();
 
   long createRevision();

@@ -18,7 +18,7 @@ public record AppliedState(
     int featureLevel,
     long bytesAdded) {
 
-  /// A new store: the first write makes revision 2, and every feature of level 1 is there.
+  /// A new store: the first write gets revision 2, and the feature level is 1.
   public static final AppliedState INITIAL = new AppliedState(0, 0, 1, -1, 1, 0);
 
   private static final byte[] KEY = Rows.meta('s', Rows.NOTHING);

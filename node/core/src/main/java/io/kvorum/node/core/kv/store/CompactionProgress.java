@@ -43,8 +43,8 @@ public record CompactionProgress(long finished, long target, long main, int sub,
     return target > finished;
   }
 
-  /// Starts a pass. It looks at the last finished revision once more: tombstones there were kept
-  /// for watches that start at it.
+  /// Starts a pass. It revisits the last finished revision, whose tombstones were kept for watches
+  /// that start there.
   public CompactionProgress towards(long compactRevision) {
     return new CompactionProgress(finished, compactRevision, Math.max(finished, 0), 0, bytes);
   }

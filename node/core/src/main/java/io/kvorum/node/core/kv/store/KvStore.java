@@ -33,49 +33,49 @@ public interface KvStore {
     V2
   }
 
-  /// Something that can be read: the store as it is, or as it was.
+  /// Reads the current state or a snapshot.
   interface Reader {
 
     byte @Nullable [] get(Space space, byte[] key);
 
-    /// What asks for so many values at once has memory for them, however long they are; more gains
-    /// little.
+    /// The size of a bulk read. This many values fit in memory even if they are large, and more
+    /// would gain little.
     int KEYS_AT_ONCE = 16;
 
-    /// As `get` for each of the keys, in one go.
+    /// Like `get`, for several keys at once.
     List<byte @Nullable []> multiGet(Space space, List<byte[]> keys);
 
-    /// A cursor before the first row at or above `from`. It ends before `to`, or with the space.
+    /// Returns a cursor positioned before the first row at or above `from`. It ends before `to`, or
+    /// at the end of the space if `to` is null.
     Cursor cursor(Space space, byte[] from, byte @Nullable [] to);
 
-    /// A cursor before the first row of the space, for who passes through most of it once: what it
-    /// reads is not kept for others at the cost of what they need.
+    /// Returns a cursor over the whole space, for a one-time scan. The rows that it reads do not
+    /// evict others from the cache.
     default Cursor passing(Space space) {
       return cursor(space, new byte[0], null);
     }
   }
 
-  /// A walk up one space, over the rows as they were when it was opened. To be closed by its user,
-  /// before the snapshot it was opened on.
+  /// Iterates over one space in ascending order, and sees the rows as of its creation. The caller
+  /// must close it before closing its snapshot.
   interface Cursor extends AutoCloseable {
 
-    /// Moves to the next row; false when there is none, however often it is asked.
+    /// Moves to the next row; false when there is none, also on repeated calls.
     boolean next();
 
-    /// Moves to the first row at or above the key; false when there is none. The target may lie
-    /// behind or before the present row.
+    /// Moves to the first row at or above the key; false when there is none. The target may be
+    /// before or after the current row.
     boolean seek(byte[] key);
 
-    /// The key of the row it is on.
+    /// The current row's key.
     byte[] key();
 
-    /// The value of the row it is on.
+    /// The current row's value.
     byte[] value();
 
-    /// Copies the key of the row it is on into the array, from a place of it on, as far as there is
-    /// room.
+    /// Copies as much of the current key as fits into the array at offset `at`.
     ///
-    /// @return how long the key is
+    /// @return the key's full length
     default int key(byte[] into, int at) {
       return copy(key(), into, at);
     }
@@ -94,8 +94,8 @@ public interface KvStore {
     void close();
   }
 
-  /// The state at one moment, shared by its readers. It is released when everybody who retained it
-  /// has closed it.
+  /// The state at one moment, shared by its readers. It is released when all of them have closed
+  /// it.
   interface Snapshot extends Reader, AutoCloseable {
 
     /// Retains the snapshot once more, unless it is already released. Each success needs a `close`.
@@ -112,11 +112,11 @@ public interface KvStore {
 
     void delete(Space space, byte[] key);
 
-    /// The bytes collected so far, to bound a batch by.
+    /// The bytes collected so far. Callers use it to bound the batch.
     int sizeBytes();
   }
 
-  /// Reads what has been written by now; each call sees the newest state again.
+  /// Returns a reader whose every call sees the newest state.
   Reader latest();
 
   Snapshot snapshot();
@@ -129,12 +129,10 @@ public interface KvStore {
   /// Makes every batch written so far durable, and returns when it is.
   void flush();
 
-  /// The value that would be found if the process were killed and started again now: never newer
-  /// than what is on the disk.
+  /// Returns the value that would survive a crash now. It is never newer than what is on disk.
   byte @Nullable [] getPersisted(Space space, byte[] key);
 
-  /// The bytes that the files take, what is not yet flushed included. Cheap enough for each
-  /// request.
+  /// The size of the files, including unflushed data. Cheap enough to call for each request.
   long bytesOnDisk();
 
   /// Releases everything, after the last reader is done. Does not flush.

@@ -59,7 +59,7 @@ public final class MetaRows {
     return leases;
   }
 
-  /// The first keys from one on, sorted.
+  /// Returns up to `limit` keys of a lease in order, starting at `from`.
   public static List<Bytes> leaseKeys(KvStore.Reader reader, long id, Bytes from, int limit) {
     var keys = new ArrayList<Bytes>();
     try (KvStore.Cursor cursor = attached(reader, id, from)) {

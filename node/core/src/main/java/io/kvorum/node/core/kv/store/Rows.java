@@ -32,13 +32,13 @@ public final class Rows {
   private static final int ESCAPED_ZERO = 0xFF;
   private static final HistoryRow.Kind[] KINDS = HistoryRow.Kind.values();
 
-  /// What a version costs beside its key (in LIVE or VERSIONS, and in HISTORY) and its value:
-  /// revisions, counters, and what the store adds.
+  /// The overhead of a version: revisions, counters and the store's own data. It is added to the
+  /// value and to the key, which is stored twice.
   private static final int VERSION_OVERHEAD = 64;
 
   private Rows() {}
 
-  /// The bytes that a version or a tombstone is accounted with, for sizes and quota.
+  /// The bytes charged for a version or tombstone in sizes and the quota.
   public static long cost(Bytes key, int valueBytes) {
     return 2L * key.length() + valueBytes + VERSION_OVERHEAD;
   }
@@ -85,19 +85,19 @@ public final class Rows {
     return escaped(key, REVISION_BYTES).i64(~main).i32(~sub).toArray();
   }
 
-  /// What all rows of the key in VERSIONS start with, and where they start.
+  /// The prefix of all the key's rows in VERSIONS.
   public static byte[] versionsOf(Bytes key) {
     return escaped(key, 0).toArray();
   }
 
-  /// Behind all rows of the key in VERSIONS, and before those of the next key.
+  /// A position after all the key's rows in VERSIONS, and before those of the next key.
   public static byte[] versionsAfter(Bytes key) {
     byte[] after = versionsOf(key);
     after[after.length - 1] = 1;
     return after;
   }
 
-  /// The row of the newest version of the key at the revision lies at or behind this place.
+  /// The position to seek to for the key's newest version at the revision.
   public static byte[] versionAt(Bytes key, long revision) {
     return versionKey(key, revision, -1);
   }
@@ -115,7 +115,7 @@ public final class Rows {
     return Bytes.wrap(length == end ? key : Arrays.copyOf(key, length));
   }
 
-  /// The length of the user key in a key of VERSIONS that has so many bytes.
+  /// The length of the user key in a VERSIONS key of `length` bytes.
   public static int userKeyLength(byte[] versionKey, int length) {
     int end = length - REVISION_BYTES - 2;
     int zeroes = 0;
@@ -165,7 +165,7 @@ public final class Rows {
     return new ByteWriter(1 + key.length()).constant(kind).raw(key.array()).toArray();
   }
 
-  /// The kind that the first byte of a row of HISTORY says.
+  /// Decodes the first byte of a HISTORY row.
   public static HistoryRow.Kind kind(byte first) {
     Invariant.check(first >= 0 && first < KINDS.length, "a kind of change", first, KINDS.length);
     return KINDS[first];
@@ -203,7 +203,7 @@ public final class Rows {
     return new ByteReader(attachment, Long.BYTES).rest();
   }
 
-  /// The first place behind everything that starts so; the prefix is not all FF.
+  /// The smallest key above all keys with this prefix. The prefix must not be all FF.
   public static byte[] behindPrefix(byte[] prefix) {
     for (int i = prefix.length - 1; i >= 0; i--) {
       if (prefix[i] != (byte) 0xFF) {

@@ -174,7 +174,7 @@ public final class SortedTree<V> {
         : node.with(node.left, remove(node.right, key));
   }
 
-  /// Joins two trees, all of whose keys lie left and right.
+  /// Joins two trees. All keys of `left` must be below those of `right`.
   private static <V> @Nullable Node<V> join(@Nullable Node<V> left, @Nullable Node<V> right) {
     if (left == null) {
       return right;
@@ -191,12 +191,12 @@ public final class SortedTree<V> {
     return node == null ? 0 : node.sum;
   }
 
-  /// A walk up the entries. It stands before the first one until `next` or `seek`.
+  /// Iterates in ascending order. It is positioned before the first entry until `next` or `seek`.
   public static final class Walk<V> {
 
     private final @Nullable Node<V> root;
 
-    /// The entries still to come that are ancestors of the present place, the next one on top.
+    /// The unvisited ancestors of the current position, with the next entry on top.
     private final ArrayDeque<Node<V>> path = new ArrayDeque<>();
 
     private @Nullable Node<V> current;

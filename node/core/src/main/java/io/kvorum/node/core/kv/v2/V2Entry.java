@@ -20,7 +20,7 @@ record V2Entry(boolean directory, long created, long modified, long expiration, 
     return new V2Entry(directory, created, index, newExpiration, newValue);
   }
 
-  /// As clients see it, without its children.
+  /// Returns the node as clients see it, without its children.
   V2Node shown(String path, long now) {
     return new V2Node(
         path.equals("/") ? "" : path,

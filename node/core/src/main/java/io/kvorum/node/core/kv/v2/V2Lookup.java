@@ -8,7 +8,7 @@ final class V2Lookup {
 
   private V2Lookup() {}
 
-  /// What stands at a path.
+  /// The result of a lookup.
   sealed interface Found {
 
     record Node(V2Entry entry) implements Found {}
@@ -24,8 +24,7 @@ final class V2Lookup {
     return whole == null ? missing(rows, path) : new Found.Node(whole);
   }
 
-  /// Halves the way to the node until it has found where it ends: paths may have thousands of
-  /// parts.
+  /// Finds the first missing part by binary search, because a path may have thousands of parts.
   private static Found missing(V2Rows.V2Reader rows, String path) {
     int[] ends =
         IntStream.rangeClosed(1, path.length())

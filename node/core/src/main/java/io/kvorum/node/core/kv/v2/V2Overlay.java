@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
 /// The API v2 rows during a batch: the batch's changes on top of the store.
 final class V2Overlay implements V2Store, V2Rows.V2Reader {
 
-  /// What a change costs beside its bytes.
+  /// The overhead of a change, in addition to its key and value.
   private static final int OVERHEAD = 64;
 
   private final KvStore store;
 
-  /// What is empty was removed.
+  /// An empty value means that the row was deleted.
   private final TreeMap<byte[], Optional<Bytes>> changed = new TreeMap<>(Arrays::compareUnsigned);
 
   private int sizeBytes;
@@ -81,7 +81,7 @@ final class V2Overlay implements V2Store, V2Rows.V2Reader {
     merge.rest();
   }
 
-  /// Shows stored and changed rows in one order.
+  /// Visits stored and changed rows in key order.
   private static final class Merge {
 
     private final NavigableMap<byte[], Optional<Bytes>> over;

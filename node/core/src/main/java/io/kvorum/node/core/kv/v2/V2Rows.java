@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
 /// | `i` | the current index (8) |
 /// | `n`, escaped path of the parent, 00 00, name | kind (1); created, modified, expiration as varints; the value |
 /// | `x`, expiration (8), path | nothing |
-/// | `e`, index (8) | an event of the latest `HISTORY` ones |
+/// | `e`, index (8) | one of the latest `HISTORY` events |
 ///
-/// The children of a directory stand together, sorted by name; what expires first stands first.
+/// The children of a directory are adjacent and sorted by name. Expirations are sorted by time.
 final class V2Rows {
 
-  /// So many of the latest events can be asked for.
+  /// How many of the latest events are kept.
   static final int HISTORY = 1_000;
 
   private static final byte[] INDEX = {'i'};
@@ -57,7 +57,7 @@ final class V2Rows {
     return parent.equals("/") ? "/" + name : parent + "/" + name;
   }
 
-  /// Where the node of a path other than the root stands.
+  /// The row key of a node other than the root.
   static byte[] nodeKey(String path) {
     byte[] name = Bytes.utf8(path.substring(path.lastIndexOf('/') + 1)).array();
     return new ByteWriter(path.length() + ROW_OVERHEAD)
@@ -66,20 +66,19 @@ final class V2Rows {
         .toArray();
   }
 
-  /// What the keys of all children of a directory start with.
+  /// The key prefix of a directory's children.
   static byte[] childrenOf(String path) {
     byte[] escaped = Rows.escaped(Bytes.utf8(path), 0).toArray();
     return new ByteWriter(1 + escaped.length).u8('n').raw(escaped).toArray();
   }
 
-  /// What the keys of all nodes further below a directory start with: the children of a path that
-  /// goes on behind its own.
+  /// The key prefix of a directory's descendants below its children.
   static byte[] deeperThanChildrenOf(String path) {
     byte[] escaped = Rows.escaped(Bytes.utf8(child(path, "")), 0).toArray();
     return new ByteWriter(escaped.length).u8('n').raw(escaped, 0, escaped.length - 2).toArray();
   }
 
-  /// The name in the key of a child, behind the prefix of all children.
+  /// Extracts a child's name from its key, given the prefix of all children.
   static String name(byte[] key, byte[] prefix) {
     return new ByteReader(key, prefix.length).rest().toString();
   }
@@ -118,7 +117,7 @@ final class V2Rows {
         reader.rest().toString());
   }
 
-  /// When the node of a row ends, without reading the rest.
+  /// Reads only the expiration from a node's row.
   static long expirationOf(byte[] row) {
     var reader = new ByteReader(row, 1);
     reader.varint();
@@ -139,7 +138,7 @@ final class V2Rows {
     return new ByteReader(key, 1 + Long.BYTES).rest().toString();
   }
 
-  /// Where what expires begins, and where it ends.
+  /// The bounds of the expiration rows.
   static byte[] expirationsFrom() {
     return new byte[] {'x'};
   }
@@ -214,22 +213,22 @@ final class V2Rows {
     return row == null ? null : entry(row);
   }
 
-  /// The rows of a view, or of the middle of a batch.
+  /// Reads the rows of a view or of a batch in progress.
   interface V2Reader {
 
     byte @Nullable [] get(byte[] key);
 
-    /// Shows the rows from `from` up to and without `to`, in order, until the visitor has enough.
+    /// Visits the rows in `[from, to)` in order, until the visitor returns false.
     void scan(byte[] from, byte[] to, Visitor visitor);
   }
 
-  /// Sees rows; false ends the walk.
+  /// Visits rows. Returning false stops the scan.
   @FunctionalInterface
   interface Visitor {
     boolean row(byte[] key, byte[] value);
   }
 
-  /// The rows as a reader of the store has them.
+  /// Adapts a reader of the store.
   static V2Reader of(KvStore.Reader reader) {
     return new V2Reader() {
       @Override

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// may be thousands of levels deep.
 final class V2Subtree {
 
-  /// An answer exists as nodes, as text, and as bytes on their way.
+  /// A response is in memory several times: as nodes, as text and as bytes in transit.
   private static final int FORMS = 4;
 
   private final V2Rows.V2Reader rows;
@@ -22,10 +22,10 @@ final class V2Subtree {
   private final long now;
   private final ResponseBudget room;
 
-  /// From the root down to the directory that is being read.
+  /// The directories from the root down to the one being read.
   private final Deque<Open> open = new ArrayDeque<>();
 
-  /// A directory of whose children some are still to be read.
+  /// A directory with children still to be read.
   private record Open(V2Node directory, Iterator<V2Node> rest, List<V2Node> done) {}
 
   V2Subtree(V2Rows.V2Reader rows, boolean recursive, long now, ResponseBudget room) {
@@ -35,7 +35,7 @@ final class V2Subtree {
     this.room = room;
   }
 
-  /// The directory with what is below it; null if there is no room for that.
+  /// Returns the directory with its contents; null if they do not fit in the budget.
   @Nullable V2Node maybeRead(V2Node root) {
     boolean fits = maybeOpen(root);
     while (fits) {

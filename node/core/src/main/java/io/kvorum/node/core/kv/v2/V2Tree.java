@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
 /// yields the same state.
 final class V2Tree {
 
-  /// Nodes that would have ended before the year 2000 were not meant to end.
+  /// An expiration before the year 2000 means that the node never expires.
   private static final long EARLIEST_EXPIRATION = 946_684_800_000_000_000L;
 
   private static final int UNIQUE_DIGITS = 20;
 
-  /// So many nodes, or so many bytes of their keys, end at once.
+  /// Nodes are removed in portions of this many nodes, or this many bytes of keys.
   private static final int PORTION_NODES = 1_000;
 
   private static final int PORTION_BYTES = 1 << 20;
@@ -39,10 +39,10 @@ final class V2Tree {
     this.limit = limit;
   }
 
-  /// What became of a change.
+  /// The result of a change.
   private sealed interface Result {
 
-    /// It came about.
+    /// The change succeeded.
     ///
     /// @param ended the paths of all nodes that were removed; null if there were too many to hold
     record Done(V2Event event, @Nullable List<String> ended) implements Result {
@@ -55,7 +55,7 @@ final class V2Tree {
     record Refused(V2Refusal reason, String cause, long index) implements Result {}
   }
 
-  /// Thrown inside a change that must not happen, before it has written anything.
+  /// Refuses a change. It is thrown before the change has written anything.
   private static final class RefusedException extends Exception {
 
     private static final long serialVersionUID = 1;
@@ -81,7 +81,7 @@ final class V2Tree {
     };
   }
 
-  /// Every command but `Expire`.
+  /// Applies any command except `Expire`.
   private Result change(V2Command command) {
     try {
       return switch (command) {
@@ -99,7 +99,7 @@ final class V2Tree {
     }
   }
 
-  /// What a change is called, done or not.
+  /// The action that a command reports, whether it succeeds or not.
   private static Action action(V2Command command) {
     return switch (command) {
       case V2Command.Set _ -> Action.SET;
@@ -112,7 +112,7 @@ final class V2Tree {
     };
   }
 
-  /// Ends the nodes whose time has come, the earliest first; null if there were too many to tell.
+  /// Removes the expired nodes, earliest first. Returns null if there were too many to hold.
   private @Nullable List<Result.Done> expire(long now) {
     @Nullable List<Result.Done> done = new ArrayList<>();
     byte[] due = maybeDue(V2Rows.expirationsFrom(), now);
@@ -135,7 +135,7 @@ final class V2Tree {
     return (long) ResponseBudget.OVERHEAD_BYTES + path.length();
   }
 
-  /// The row of the first node from there on whose time has come.
+  /// Returns the key of the first expired node at or after `from`, or null.
   private byte @Nullable [] maybeDue(byte[] from, long now) {
     var first = new ArrayList<byte[]>(1);
     rows.scan(
@@ -181,7 +181,7 @@ final class V2Tree {
         null);
   }
 
-  /// A node to be made.
+  /// A node to create.
   private record Made(
       Action action,
       String path,
@@ -190,7 +190,7 @@ final class V2Tree {
       V2Command.Lifetime lifetime,
       long now) {}
 
-  /// @param replaced the node that may be there and is replaced; null: none may be
+  /// @param replaced the existing node to replace; null if there must be none
   private Result make(Made made, @Nullable V2Entry replaced) throws RefusedException {
     String path = made.path();
     checkWritable(path);
@@ -292,7 +292,7 @@ final class V2Tree {
     return new V2Event(action, node, entry.shown(path, now), false);
   }
 
-  /// The paths of what has ended, as long as there is room for them.
+  /// The paths of the removed nodes; null once they do not fit in memory.
   private final class Ended {
     @Nullable List<String> paths = new ArrayList<>();
 
@@ -305,7 +305,7 @@ final class V2Tree {
     }
   }
 
-  /// A node that is about to end.
+  /// A node that is about to be removed.
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
   private record Ending(byte[] key, long expiration) {}
 
@@ -391,7 +391,7 @@ final class V2Tree {
     }
   }
 
-  /// Where the path of the first directory ends that is missing above a node; -1 if none is.
+  /// Returns the length of the path of the first missing ancestor, or -1 if all exist.
   private int endOfFirstMissing(String path) throws RefusedException {
     String parent = V2Rows.parent(path);
     return switch (V2Lookup.find(rows, parent)) {

@@ -26,8 +26,8 @@ public final class V2View {
     return V2Rows.index(rows);
   }
 
-  /// Shows a node with its children, or all below it; what starts with "_" only when it is asked
-  /// for by name: `V2Done`, `V2Refused` or `AnswerTooLarge`.
+  /// Reads a node with its children or all its descendants: `V2Done`, `V2Refused` or
+  /// `AnswerTooLarge`. A node whose name starts with "_" is returned only when requested by name.
   ///
   /// @param now in nanoseconds since 1970
   public Outcome get(String path, boolean recursive, long now, ResponseBudget room) {
@@ -51,7 +51,7 @@ public final class V2View {
     return index() == 0 ? 0 : Math.max(1, index() - V2Rows.HISTORY + 1);
   }
 
-  /// The first kept event from an index on that is wanted; null if there is none.
+  /// Returns the first retained event at or after `from` that matches, or null.
   public @Nullable V2Event firstEvent(long from, Predicate<V2Event> wanted) {
     var found = new ArrayList<V2Event>(1);
     rows.scan(
