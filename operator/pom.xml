@@ -33,7 +33,7 @@
       <groupId>io.javaoperatorsdk</groupId>
       <artifactId>operator-framework</artifactId>
       <exclusions>
-        <!-- One HTTP client: the JDK's, which starts faster and brings no second Netty user. -->
+        <!-- Use only the JDK's HTTP client. It starts faster and adds no second dependency on Netty. -->
         <exclusion>
           <groupId>io.fabric8</groupId>
           <artifactId>kubernetes-httpclient-vertx</artifactId>

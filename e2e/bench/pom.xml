@@ -83,7 +83,7 @@
 
   <build>
     <plugins>
-      <!-- Generates what JMH runs. -->
+      <!-- Generates JMH's benchmark classes. -->
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>

@@ -48,7 +48,7 @@
                 <id>program-native-code</id>
                 <phase>package</phase>
               </execution>
-              <!-- Node and client share their jars here, and so the order of them. -->
+              <!-- The member and the client share their jars here, and so also the class path order. -->
               <execution>
                 <id>classpath</id>
                 <phase>package</phase>

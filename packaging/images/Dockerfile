@@ -1,9 +1,9 @@
-# The same images for a pipeline that wants a container engine. `./kvorum images` gathers the files; then:
+# Builds the same images with a container engine. Run `./kvorum images` first to gather the files; then:
 #
 #   docker build -f packaging/images/Dockerfile --target store -t REGISTRY/store:VERSION target/images/files
 #   docker build -f packaging/images/Dockerfile --target operator -t REGISTRY/operator:VERSION target/images/files
 #
-# Do not let the engine rewrite the times of files: the JVM would then ignore its start-up cache.
+# Do not let the engine change file modification times: the JVM would then ignore its start-up cache.
 FROM scratch AS store
 ARG TARGETARCH
 COPY store-${TARGETARCH}/ /

@@ -28,7 +28,7 @@
       <artifactId>xz</artifactId>
       <version>${xz.version}</version>
     </dependency>
-    <!-- Jib's classes for manifests carry its annotations. -->
+    <!-- Jib's manifest classes use this library's annotations. -->
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
@@ -37,7 +37,7 @@
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
-    <!-- The member brings this library for the machine that builds. Images need it for each platform. -->
+    <!-- The member depends on this library only for the build machine's platform. Images need it for each platform. -->
     <dependency>
       <groupId>software.amazon.cryptools</groupId>
       <artifactId>AmazonCorrettoCryptoProvider</artifactId>
@@ -65,7 +65,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <environmentVariables>
-            <!-- Tests log in to a registry of their own. -->
+            <!-- Tests log in to their own registry. -->
             <DOCKER_CONFIG>${project.build.directory}/docker</DOCKER_CONFIG>
           </environmentVariables>
         </configuration>

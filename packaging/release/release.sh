@@ -215,7 +215,7 @@ release_sboms() {
   cp "$root/operator/target/bom.json" "$out/operator-$version.cdx.json"
 }
 
-# The tests that read this input also write it. CI=true makes them fail where they would be left out.
+# The tests that read this input also write it. CI=true makes them fail instead of being skipped.
 release_test_input() {
   step 'the test input for later versions'
   CI=true KVORUM_BUILD=skip quiet_maven test -Dquick -pl operator,e2e/suite -am -Dtest=KeptDataTest,KeptPodsTest \

@@ -6,26 +6,26 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.opentest4j.TestAbortedException;
 
-/// Waits for a condition of the outside world, within a bound, and says what did not come true.
+/// Polls an external condition until a timeout, and names the condition if it fails.
 ///
-/// Other processes announce nothing to a test, so their state is asked for again and again: the
-/// condition decides when to go on, never the clock.
+/// Other processes do not notify a test, so their state is polled. The test proceeds when the
+/// condition holds, never after a fixed delay.
 public final class Await {
 
   private static final Duration PAUSE = Duration.ofMillis(20);
 
-  /// Pauses grow with the wait: asking takes the processor from what is waited for.
+  /// The pause grows with the wait, because polling takes CPU from the process being waited for.
   private static final Duration LONGEST_PAUSE = Duration.ofMillis(400);
 
   private Await() {}
 
-  /// Returns when the condition holds. A condition that throws does not hold yet; the last
-  /// exception is the cause of the failure.
+  /// Returns when the condition holds. An exception counts as false, and the last one becomes the
+  /// cause of a timeout.
   public static void until(String what, Duration bound, Callable<Boolean> condition) {
     until(what, bound, PAUSE, condition);
   }
 
-  /// As above, for a question whose answer costs so much that it is asked only after each pause.
+  /// The same with a custom pause, for a condition that is expensive to check.
   public static void until(
       String what, Duration bound, Duration pause, Callable<Boolean> condition) {
     long begin = System.nanoTime();

@@ -8,7 +8,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Certificates for tests, made by openssl in a folder: an authority `ca`, and what it signs.
+/// Creates test certificates with openssl in a directory: a CA named `ca`, and certificates that it
+/// signs.
 public final class Certificates {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
@@ -20,7 +21,7 @@ public final class Certificates {
     authority("ca");
   }
 
-  /// Another authority, which nobody trusts.
+  /// Creates another CA, which is not trusted.
   public void authority(String name) {
     openssl("ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", name + ".key");
     openssl(
@@ -39,7 +40,7 @@ public final class Certificates {
         name + ".crt");
   }
 
-  /// The certificate of an authority once more, as if it had expired.
+  /// Creates an expired copy of a CA's certificate.
   public void expire(String authority, String newName) throws Exception {
     Files.writeString(folder.resolve("ca.ext"), "basicConstraints=critical,CA:TRUE\n");
     openssl(
@@ -77,24 +78,24 @@ public final class Certificates {
     sign(name, authority, alternativeNames, days);
   }
 
-  /// As `issue`, with an RSA key in the old form.
+  /// Like `issue`, with an RSA key in the traditional PKCS #1 format.
   public void issueRsa(String name, String alternativeNames) throws Exception {
     openssl("genrsa", "-traditional", "-out", name + ".key", "2048");
     sign(name, "ca", alternativeNames, "30");
   }
 
-  /// As `issue`, with the key that `openssl genpkey` makes of these options.
+  /// Like `issue`, with a key that `openssl genpkey` generates from these options.
   public void issueWithKey(String name, String alternativeNames, String options) throws Exception {
     openssl(("genpkey -out " + name + ".key " + options).split(" ", -1));
     sign(name, "ca", alternativeNames, "30");
   }
 
-  /// The key once more, as PKCS #8.
+  /// Writes a copy of the key in PKCS #8 format.
   public void rewriteKey(String name, String newName) {
     openssl("pkcs8", "-topk8", "-nocrypt", "-in", name + ".key", "-out", newName + ".key");
   }
 
-  /// A list `revoked.crl` of the authority with one certificate on it.
+  /// Writes the CA's revocation list `revoked.crl`, with one certificate on it.
   public void revoke(String name) throws Exception {
     Files.writeString(folder.resolve("index.txt"), "");
     Files.writeString(
@@ -134,12 +135,12 @@ public final class Certificates {
     return folder.resolve(name).toString();
   }
 
-  /// As `issue`, without a common name.
+  /// Like `issue`, without a common name.
   public void issueNameless(String name, String alternativeNames) throws Exception {
     issueAs(name, "/O=somebody", alternativeNames);
   }
 
-  /// As `issue`, for a subject as openssl takes it.
+  /// Like `issue`, with a subject in openssl's syntax.
   public void issueAs(String name, String subject, String alternativeNames) throws Exception {
     openssl("ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", name + ".key");
     sign(name, subject, "ca", alternativeNames, "30");

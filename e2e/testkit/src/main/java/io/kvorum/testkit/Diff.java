@@ -3,7 +3,7 @@ package io.kvorum.testkit;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The difference of two texts as a person reads it: unchanged lines around changed ones.
+/// A readable diff of two texts: the changed lines with some context.
 final class Diff {
 
   private static final int CONTEXT_LINES = 3;
@@ -38,7 +38,7 @@ final class Diff {
     return false;
   }
 
-  /// Equal heads and tails are cut first, so that the quadratic table stays small.
+  /// Strips the common prefix and suffix first, so that the quadratic table stays small.
   private static List<String> rows(String[] a, String[] b) {
     int head = 0;
     while (head < a.length && head < b.length && a[head].equals(b[head])) {

@@ -2,14 +2,14 @@ package io.kvorum.testkit;
 
 import java.util.Locale;
 
-/// How much a run of the tests repeats, as `-Deffort` names it. Every feature has its case in each
-/// of them; a longer run has more seeds, time and data for the same cases.
+/// How thorough a test run is, set by `-Deffort`. Every level runs the same cases. A longer run
+/// uses more seeds, time and data.
 public enum Effort {
-  /// `./kvorum test`: each case once, or with few seeds, always the same.
+  /// `./kvorum test`: each case once, or with a few fixed seeds.
   GATE,
-  /// `./kvorum test --long`: more of the same, again with fixed seeds.
+  /// `./kvorum test --long`: more iterations, still with fixed seeds.
   LONG,
-  /// `./kvorum test --soak`: as `LONG`, and seeds that no run has had before.
+  /// `./kvorum test --soak`: like `LONG`, plus new random seeds.
   SOAK;
 
   private static final Effort WANTED =
@@ -20,7 +20,7 @@ public enum Effort {
     return WANTED;
   }
 
-  /// How many rounds, keys or seconds this run takes.
+  /// Chooses a number of rounds, keys or seconds for this run's effort.
   public static int choose(int gate, int longer) {
     return WANTED == GATE ? gate : longer;
   }

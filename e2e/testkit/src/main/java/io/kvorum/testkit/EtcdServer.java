@@ -3,7 +3,7 @@ package io.kvorum.testkit;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/// A one-member cluster of the machine's own `etcd`: the reference that others are compared with.
+/// A single-member cluster of the installed `etcd`, which tests use as the reference.
 public final class EtcdServer implements AutoCloseable {
 
   private static final int CLIENT_PORT = 2379;
@@ -13,7 +13,7 @@ public final class EtcdServer implements AutoCloseable {
   private final String endpoint;
   private final Program program;
 
-  /// Starts it with its data below the folder; it is ready when this returns.
+  /// Starts etcd with its data in `folder`, and waits until it is ready.
   public EtcdServer(Path folder, String... flags) {
     String address = Loopback.next(CLIENT_PORT, PEER_PORT);
     String client = "http://" + address + ":" + CLIENT_PORT;
@@ -35,7 +35,7 @@ public final class EtcdServer implements AutoCloseable {
     return endpoint;
   }
 
-  /// The process, to be signalled.
+  /// The process, for sending signals.
   public Program program() {
     return program;
   }

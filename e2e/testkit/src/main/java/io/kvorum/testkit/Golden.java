@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 
-/// Tests whose expectation is a text that a person can read and review as a diff.
+/// Golden-file tests: the expected output is readable text that can be reviewed as a diff.
 ///
 /// A script is a `*.txt` file of cases:
 ///
@@ -25,9 +25,9 @@ import org.junit.jupiter.api.DynamicTest;
 ///
 /// ```
 ///
-/// Output that holds empty lines itself is enclosed in a double fence: `----` twice before it and
-/// twice behind it. `-Dgolden=rewrite` writes what was produced instead of comparing it; whoever
-/// rewrites a file can explain each changed line.
+/// Output that contains empty lines is enclosed in a double fence: `----` twice before it and twice
+/// after it. `-Dgolden=rewrite` writes the actual output instead of comparing it. If you rewrite a
+/// file, you must be able to explain each changed line.
 public final class Golden {
 
   private static final String FENCE = "----";
@@ -99,7 +99,7 @@ public final class Golden {
     compare(file, String.join("\n", produced));
   }
 
-  /// Compares a whole file with a text, for documents that code generates.
+  /// Compares a whole file with a text. Used for generated documents.
   public static void file(Path file, String actual) {
     compare(file, actual);
   }

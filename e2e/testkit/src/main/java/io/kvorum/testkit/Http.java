@@ -7,19 +7,19 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 
-/// Questions over HTTP to the programs of a test.
+/// HTTP requests to the programs under test.
 public final class Http {
 
   private static final Duration BOUND = Duration.ofSeconds(30);
   private static final HttpClient CLIENT =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(BOUND).build();
 
-  /// Status and body of an answer.
+  /// The status and body of a response.
   public record Answer(int status, String body) {}
 
   private Http() {}
 
-  /// One GET; the connection may be refused.
+  /// Sends one GET. Throws if the connection is refused.
   public static Answer get(String url) throws IOException {
     try {
       HttpResponse<String> response =
@@ -33,7 +33,7 @@ public final class Http {
     }
   }
 
-  /// Waits until the program answers 200 there. Fails at once when the program ends before.
+  /// Waits until the URL returns 200. Fails immediately if the program exits.
   public static void awaitOk(Program program, String url, Duration bound) {
     program.awaitWhileAlive("200 from " + url, bound, () -> get(url).status() == 200);
   }

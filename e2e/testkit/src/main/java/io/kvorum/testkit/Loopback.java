@@ -7,19 +7,19 @@ import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Loopback addresses (`127.x.y.z`) that nobody else uses, so that each program of a test can have
-/// the usual ports on an address of its own, whatever runs beside this process.
+/// Allocates unused loopback addresses (`127.x.y.z`), so that each program under test can use the
+/// standard ports, whatever else runs on the machine.
 ///
-/// A process claims whole nets `127.x.y`: it listens on the last address of each for as long as it
-/// lives, so the operating system lets nobody else claim them, and frees them whichever way the
-/// process ends. What a killed run left listening is passed over.
+/// A process reserves a whole subnet `127.x.y` by listening on its last address. The operating
+/// system then keeps other processes from reserving it, and frees it when the process exits.
+/// Addresses on which a killed run left a listener are skipped.
 public final class Loopback {
 
   private static final int FIRST_NET = 64;
   private static final int NETS = 128;
   private static final int LAST_HOST = 250;
 
-  /// Whose address and port stand for the whole net.
+  /// The host number of the address that reserves a subnet.
   private static final int CLAIM_HOST = 254;
 
   private static final int CLAIM_PORT = 9_254;
@@ -32,7 +32,7 @@ public final class Loopback {
 
   private Loopback() {}
 
-  /// An address on which all the ports are free, never given out before.
+  /// A new address on which all the given ports are free.
   public static synchronized String next(int... ports) {
     while (true) {
       if (host == LAST_HOST) {

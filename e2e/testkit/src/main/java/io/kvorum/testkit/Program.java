@@ -21,8 +21,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.opentest4j.TestAbortedException;
 
-/// A real process of a test: started with arguments, its output captured, waited for by what it
-/// prints or answers, stopped by signals, and gone when the test or its JVM ends.
+/// A child process of a test. The test can read its output, wait for a line or a condition, and
+/// send it signals. It is killed when it is closed, or when the test's JVM exits.
 ///
 /// ```
 /// try (Program etcd = Program.command("etcd", "--data-dir", dir).start()) {
@@ -32,12 +32,12 @@ import org.opentest4j.TestAbortedException;
 /// ```
 public final class Program implements AutoCloseable {
 
-  /// Output beyond this is dropped from the front: a test that needs more reads it as it comes.
+  /// Older output beyond this size is dropped. A test that needs more must read it as it arrives.
   private static final int CAPTURED_BYTES_MAX = 64 << 20;
 
   private static final Duration STOP_BOUND = Duration.ofMinutes(2);
 
-  /// How long the output of a program that ended is waited for: a child may hold the pipe open.
+  /// How long to wait for output after the program exits. A child process may keep the pipe open.
   private static final Duration LAST_OUTPUT = Duration.ofSeconds(10);
 
   private static final Set<Process> running = ConcurrentHashMap.newKeySet();
@@ -48,8 +48,8 @@ public final class Program implements AutoCloseable {
             new Thread(() -> running.forEach(Process::destroyForcibly), "end-test-programs"));
   }
 
-  /// What a program that ran to its end left behind. The raw texts hold one character (0 to 255)
-  /// per byte, so that outputs that are no text can be compared too.
+  /// The exit code and output of a finished program. The raw texts hold one character (0 to 255)
+  /// per byte, so that binary output can be compared too.
   public record Result(int exitCode, String rawOutput, String rawErrors) {
 
     public String output() {
@@ -65,7 +65,7 @@ public final class Program implements AutoCloseable {
     }
   }
 
-  /// How to start a program.
+  /// A builder that starts a program.
   public static final class Launch {
 
     private final List<String> command = new ArrayList<>();
@@ -82,14 +82,14 @@ public final class Program implements AutoCloseable {
       return this;
     }
 
-    /// Sets a variable of the environment; an empty value removes it.
+    /// Sets an environment variable. An empty value removes it.
     public Launch environment(String name, String value) {
       environment.put(name, value);
       return this;
     }
 
-    /// Has etcdctl, or our client, wait for as long as a loaded machine may need: for calls that
-    /// must get an answer. The flags for the same may not be given beside it.
+    /// Gives etcdctl or `kvorum ctl` timeouts that are long enough for a loaded machine. Use it for
+    /// calls that must succeed. Do not combine it with the timeout flags.
     public Launch patient() {
       return environment("ETCDCTL_COMMAND_TIMEOUT", "100s")
           .environment("ETCDCTL_DIAL_TIMEOUT", "100s");
@@ -106,11 +106,11 @@ public final class Program implements AutoCloseable {
       return List.copyOf(command);
     }
 
-    /// Starts it; the caller closes it. It hears every signal: below `nohup` SIGHUP is ignored, in
-    /// the background of a shell without job control SIGINT and SIGQUIT, and a child would inherit
-    /// that.
+    /// Starts the program. The caller must close it. Signal handling is reset to the default,
+    /// because a child would inherit an ignored SIGHUP from `nohup`, or an ignored SIGINT and
+    /// SIGQUIT from a shell without job control.
     ///
-    /// Where the program is not on this machine, the test is left out, but with `CI=true` it fails.
+    /// If the program is not installed, the test is skipped. With `CI=true` it fails instead.
     public Program start() {
       needs(command.getFirst());
       var words = new ArrayList<>(List.of("env", "--default-signal=HUP,INT,QUIT", "--"));
@@ -130,7 +130,7 @@ public final class Program implements AutoCloseable {
       }
     }
 
-    /// Runs it to its end, its standard input fed from `input`.
+    /// Runs the program to completion, with `input` as its standard input.
     public Result run(byte[] input, Duration bound) {
       try (Program program = start()) {
         program.write(input);
@@ -140,7 +140,7 @@ public final class Program implements AutoCloseable {
       }
     }
 
-    /// Runs it to its end without input.
+    /// Runs the program to completion without input.
     public Result run(Duration bound) {
       return run(new byte[0], bound);
     }
@@ -164,13 +164,13 @@ public final class Program implements AutoCloseable {
     return new Launch(List.of(command));
   }
 
-  /// As `command`, from a list.
+  /// Like `command`, from a list.
   public static Launch command(List<String> command) {
     return new Launch(command);
   }
 
-  /// Leaves the test out where one of these programs is not on this machine, as `start` does: for
-  /// scripts that call them. With `CI=true` the test fails.
+  /// Skips the test if one of these programs is not installed, as `start` does. Use it for programs
+  /// that a script calls. With `CI=true` the test fails instead.
   public static void needs(String... programs) {
     for (String program : programs) {
       if (isMissing(program)) {
@@ -179,7 +179,7 @@ public final class Program implements AutoCloseable {
     }
   }
 
-  /// Ends a test that this machine cannot run: it is left out, or with `CI=true` it fails.
+  /// Skips a test that this machine cannot run. With `CI=true` the test fails instead.
   public static void leaveOut(String reason) {
     if ("true".equals(System.getenv("CI"))) {
       throw new AssertionError(reason);
@@ -193,8 +193,8 @@ public final class Program implements AutoCloseable {
             .noneMatch(folder -> Files.isExecutable(Path.of(folder, program)));
   }
 
-  /// A program of ours as users start it, with the JVM flags and start-up caches that are shipped.
-  /// The launcher becomes the program: its signals and exit code are the program's.
+  /// A Kvorum program, started through the launcher with the shipped JVM flags and start-up caches.
+  /// The launcher execs the program, so signals and the exit code are the program's own.
   public static Launch kvorum(String... arguments) {
     return command(ProjectRoot.find().resolve("kvorum").toString())
         .with(arguments)
@@ -228,7 +228,8 @@ public final class Program implements AutoCloseable {
     return new String(errors.bytes(), StandardCharsets.UTF_8);
   }
 
-  /// Writes to its standard input. A program that ended before it read all is no failure here.
+  /// Writes to the program's standard input. It is not an error if the program exits before reading
+  /// all of it.
   public void write(byte[] input) {
     try {
       OutputStream in = process.getOutputStream();
@@ -257,18 +258,19 @@ public final class Program implements AutoCloseable {
     }
   }
 
-  /// Waits for a line on either stream that contains the text. Fails at once when it ends before.
+  /// Waits for a line on either stream that contains the text. Fails immediately if the program
+  /// exits.
   public void awaitLine(String text, Duration bound) {
     awaitLine("a line with \"" + text + "\"", line -> line.contains(text), bound);
   }
 
-  /// Waits for a line on either stream that fits. Fails at once when the program ends before.
+  /// Waits for a matching line on either stream. Fails immediately if the program exits.
   public void awaitLine(String what, Predicate<String> fits, Duration bound) {
     awaitWhileAlive(
         what, bound, () -> output().lines().anyMatch(fits) || errors().lines().anyMatch(fits));
   }
 
-  /// Waits for a condition that only the living program can bring about.
+  /// Waits for a condition. Fails immediately if the program exits before it holds.
   public void awaitWhileAlive(String what, Duration bound, Callable<Boolean> condition) {
     var ended = new boolean[1];
     try {
@@ -301,7 +303,8 @@ public final class Program implements AutoCloseable {
     }
   }
 
-  /// Waits for its end and for the rest of its output; the exit code, 128 + signal when killed.
+  /// Waits for the exit and the remaining output. Returns the exit code, which is 128 + the signal
+  /// if the program was killed.
   public int awaitExit(Duration bound) {
     try {
       if (!process.waitFor(bound.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -316,7 +319,7 @@ public final class Program implements AutoCloseable {
     }
   }
 
-  /// SIGKILL, and waits until it is gone.
+  /// Sends SIGKILL and waits for the exit.
   public void kill() {
     process.destroyForcibly();
     awaitExit(STOP_BOUND);
@@ -327,7 +330,7 @@ public final class Program implements AutoCloseable {
     process.destroy();
   }
 
-  /// Any other signal by its name, as `INT` or `STOP`.
+  /// Sends a signal by name, such as `INT` or `STOP`.
   public void signal(String signal) {
     Result sent = command("kill", "-" + signal, Long.toString(pid())).run(Duration.ofMinutes(2));
     if (sent.exitCode() != 0 && process.isAlive()) {
@@ -335,7 +338,7 @@ public final class Program implements AutoCloseable {
     }
   }
 
-  /// Kills it when it still runs.
+  /// Kills the program if it is still running.
   @Override
   public void close() {
     process.destroyForcibly();
@@ -383,7 +386,7 @@ public final class Program implements AutoCloseable {
           }
         }
       } catch (IOException closed) {
-        // The pipe of a killed program, or one the test closed: what came before is kept.
+        // The program was killed, or the test closed the pipe. Keep the output so far.
         return;
       }
     }

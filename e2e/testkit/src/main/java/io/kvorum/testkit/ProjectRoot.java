@@ -3,13 +3,13 @@ package io.kvorum.testkit;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// The folder of the whole project, wherever a test runs.
+/// Finds the project's root directory from any test.
 public final class ProjectRoot {
 
   private ProjectRoot() {}
 
-  /// The folder that holds the launcher: the build names it, an IDE leaves it to be searched
-  /// upwards.
+  /// The directory that holds the launcher. Maven passes it as a property. In an IDE, it is found
+  /// by searching up from the working directory.
   public static Path find() {
     String named = System.getProperty("kvorum.root");
     Path at = Path.of(named == null ? "" : named).toAbsolutePath();

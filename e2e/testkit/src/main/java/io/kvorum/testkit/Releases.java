@@ -18,8 +18,8 @@ public final class Releases {
     }
   }
 
-  /// Where a test writes the input of this version. `./kvorum release` names a folder by
-  /// `-Drelease.keep`; in other runs it is the temporary one.
+  /// The directory for this version's test input. `./kvorum release` sets it with `-Drelease.keep`.
+  /// Other runs use a temporary directory.
   public static Path next(Path temporary) throws IOException {
     String named = System.getProperty("release.keep");
     return Files.createDirectories(named == null ? temporary.resolve("next") : Path.of(named));

@@ -7,19 +7,19 @@ import org.opentest4j.TestAbortedException;
 /// Runs a property over many seeds and names the seed that breaks it.
 ///
 /// `-Dseed=N` replays one seed, `-Dseeds=N` changes how many run. The seeds are the same in every
-/// run, so that a change is judged by what it changed; only [Effort#SOAK] draws fresh ones.
+/// run, so that results are reproducible. Only [Effort#SOAK] adds random ones.
 public final class Seeds {
 
-  /// How many times as many seeds a long run has.
+  /// A long run multiplies the number of seeds by this.
   private static final int LONG_FACTOR = 5;
 
-  /// A run that is a function of its random numbers alone.
+  /// A run that depends only on its random numbers.
   @FunctionalInterface
   public interface Run {
     void with(RandomGenerator random) throws Exception;
   }
 
-  /// A run that wants to know its seed, to print it in a timeline.
+  /// A run that also receives its seed, to print it in a timeline.
   @FunctionalInterface
   public interface SeededRun {
     void with(long seed, RandomGenerator random) throws Exception;
@@ -33,7 +33,7 @@ public final class Seeds {
     forEachSeed(count, (_, random) -> run.with(random));
   }
 
-  /// As `forEach`, and hands the seed to the run.
+  /// Like `forEach`, but also passes the seed to the run.
   public static void forEachSeed(int count, SeededRun run) {
     Long only = Long.getLong("seed");
     if (only != null) {

@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
 /// The OCI archive of one image for one platform, in the folder `output`.
 record Archive(Path output, Image image, Platform platform, String version) {
 
-  /// The time of every file, so that a layer whose files are the same has the same digest.
+  /// The modification time of every file, so that identical layers have the same digest.
   static final Instant FILE_TIME = Instant.parse("2026-01-01T00:00:00Z");
 
-  /// From what changes seldom to what changes with every build.
+  /// The layers, from the least to the most frequently changed.
   private enum Layer {
     SYSTEM,
     JAVA,
@@ -56,7 +56,8 @@ record Archive(Path output, Image image, Platform platform, String version) {
 
   /// Packs the files of `root`, on top of the base image if there is one.
   ///
-  /// @param scratch must be new: Jib takes a file of a known name and time for unchanged
+  /// @param scratch must be new, because Jib assumes that a file with the same name and time is
+  ///   unchanged
   void write(@Nullable ImageReference base, boolean insecure, Path scratch) throws IOException {
     JibContainerBuilder builder =
         base == null
@@ -100,7 +101,7 @@ record Archive(Path output, Image image, Platform platform, String version) {
     Map<Layer, FileEntriesLayer.Builder> layers = new EnumMap<>(Layer.class);
     for (Path file : Folders.walk(root())) {
       String path = root().relativize(file).toString();
-      // Jib adds the folders above a file by itself.
+      // Jib adds a file's parent directories itself.
       if (!Files.isDirectory(file) || path.equals("tmp") || path.equals(image.workingFolder())) {
         layers
             .computeIfAbsent(
@@ -125,7 +126,8 @@ record Archive(Path output, Image image, Platform platform, String version) {
         : Layer.SYSTEM;
   }
 
-  /// Root owns everything and every user may read it. The folders that are named are for writing.
+  /// Root owns all files and any user may read them. The directories that are added explicitly are
+  /// writable.
   private static FilePermissions permissions(Path file) {
     if (Files.isDirectory(file)) {
       return FilePermissions.fromOctalString("777");

@@ -16,9 +16,9 @@ import java.util.HashMap;
 import java.util.Map;
 import org.tukaani.xz.XZInputStream;
 
-/// The packages of one platform at a mirror of Debian, security updates included.
+/// Downloads the packages of one platform from a Debian mirror, including security updates.
 ///
-/// It needs neither apt nor root. The mirror is trusted by its TLS certificate, as Maven Central
+/// It needs neither apt nor root. The mirror is verified by its TLS certificate, as Maven Central
 /// is, and each package by its checksum in the mirror's index.
 final class Debian {
 
@@ -41,10 +41,10 @@ final class Debian {
   private final Platform platform;
   private final Path downloads;
 
-  /// The newest of each name. Empty until a package is asked for.
+  /// The newest listing of each package. Loaded on first use.
   private final Map<String, Listing> listings = new HashMap<>();
 
-  /// Packages stay in `downloads` for later runs.
+  /// Packages are cached in `downloads` for later runs.
   Debian(String mirror, Platform platform, Path downloads) throws ImageBuildException {
     if (!mirror.matches("(https|file):.*")) {
       throw new ImageBuildException(

@@ -15,7 +15,7 @@ import org.tukaani.xz.XZInputStream;
 /// @param description its paragraph in the mirror's index
 record DebianPackage(String name, String description, Path file) {
 
-  /// Unpacks the files and links that are wanted, by their paths without a leading slash.
+  /// Unpacks the files and links that `wanted` accepts. Paths have no leading slash.
   void unpack(Path folder, Predicate<String> wanted) throws IOException {
     try (var members =
         new ArArchiveInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
@@ -50,7 +50,7 @@ record DebianPackage(String name, String description, Path file) {
     }
   }
 
-  /// Notes in an image that it has files of this package, where scanners look for that.
+  /// Records this package in the image, where vulnerability scanners look for it.
   void register(Path root) throws IOException {
     Folders.write(
         root.resolve("var/lib/dpkg/status.d").resolve(name),

@@ -7,7 +7,8 @@ import java.util.regex.Pattern;
 /// The order of Debian's versions, `[epoch:]upstream[-revision]`, as deb-version(7) defines it.
 final class DebianVersion {
 
-  /// Text and the number after it. Both may be empty, so it matches again at the end.
+  /// A run of non-digits followed by a run of digits. Both may be empty, so it also matches at the
+  /// end of the input.
   private static final Pattern PART = Pattern.compile("(\\D*)(\\d*)");
 
   private DebianVersion() {}

@@ -8,7 +8,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Work on whole trees of files.
+/// Operations on directory trees.
 final class Folders {
 
   private Folders() {}
@@ -20,7 +20,7 @@ final class Folders {
     }
   }
 
-  /// Removes a folder with all that is in it, if it is there.
+  /// Deletes a directory recursively, if it exists.
   static void delete(Path folder) throws IOException {
     if (Files.exists(folder)) {
       for (Path path : walk(folder).reversed()) {
@@ -30,7 +30,7 @@ final class Folders {
     }
   }
 
-  /// Copies what is in one folder into another. A link becomes the file that it points to.
+  /// Copies a directory's contents into another directory, following links.
   static void copy(Path from, Path to) throws IOException {
     Files.createDirectories(to);
     for (Path path : walk(from)) {
@@ -43,13 +43,13 @@ final class Folders {
     }
   }
 
-  /// Writes a file, and makes the folders above it.
+  /// Writes a file, creating its parent directories.
   static void write(Path file, InputStream content) throws IOException {
     Files.createDirectories(file.getParent());
     Files.copy(content, file, StandardCopyOption.REPLACE_EXISTING);
   }
 
-  /// Writes a text, and makes the folders above it.
+  /// Writes a text file, creating its parent directories.
   static void write(Path file, String text) throws IOException {
     Files.createDirectories(file.getParent());
     Files.writeString(file, text);

@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// One of the two images, and how a container of it starts.
+/// One of the two images, and how its containers start.
 enum Image {
   STORE("A member of a replicated key-value store that speaks etcd's API"),
   OPERATOR("The Kubernetes operator for Kvorum's store clusters");
@@ -15,7 +15,8 @@ enum Image {
 
   static final String JAVA = HOME + "/java";
 
-  /// A number, because the kubelet can't tell whether a name is root. Any other ID works as well.
+  /// Numeric, because the kubelet cannot verify that a named user is not root. Any other ID works
+  /// too.
   static final String USER = "65532:65532";
 
   private final String description;
@@ -36,7 +37,8 @@ enum Image {
     };
   }
 
-  /// Where it starts. Every user may write there, and so in a new volume that Docker mounts there.
+  /// The working directory. Any user may write to it, and so to a new volume that Docker mounts
+  /// there.
   String workingFolder() {
     return switch (this) {
       case STORE -> "var/lib/kvorum";
@@ -48,12 +50,13 @@ enum Image {
     return command(programs().getFirst());
   }
 
-  /// The words that start a program. The file has the JVM's flags, class path and main class.
+  /// The command that starts a program. The argument file has the JVM flags, class path and main
+  /// class.
   static List<String> command(String program) {
     return List.of("/" + JAVA + "/bin/java", "@/" + HOME + "/" + program + ".args");
   }
 
-  /// What `run` in packaging/programs.sh sets, for the reasons given there, and the PATH.
+  /// The PATH, and the variables that `run` in packaging/programs.sh sets and explains.
   static Map<String, String> environment() {
     return new TreeMap<>(
         Map.of(

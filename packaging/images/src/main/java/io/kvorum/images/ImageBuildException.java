@@ -2,7 +2,7 @@ package io.kvorum.images;
 
 import java.io.IOException;
 
-/// A reason to give up, in words for the person who ran the command.
+/// A build failure whose message is written for the user.
 final class ImageBuildException extends IOException {
 
   private static final long serialVersionUID = 1L;

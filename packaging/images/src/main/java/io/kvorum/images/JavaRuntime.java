@@ -7,21 +7,21 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A Java runtime with only the modules that the programs use. Both images have the same, so a node
-/// that runs both pulls it once.
+/// A Java runtime with only the modules that the programs use. Both images share it, so a node that
+/// runs both pulls it once.
 ///
-/// For this machine's platform it is linked from the JDK at hand, which can then run here and make
-/// the start-up caches. For another platform it is linked from Debian's OpenJDK.
+/// For this machine's platform it is linked from the current JDK, so that it can run here and
+/// create the start-up caches. For other platforms it is linked from Debian's OpenJDK.
 final class JavaRuntime {
 
-  /// The last two are for people: thread dumps and flight recordings by `kubectl exec`.
+  /// The last two are for debugging: thread dumps and flight recordings through `kubectl exec`.
   private static final String MODULES =
       "java.logging,java.net.http,java.sql,java.xml,jdk.httpserver,jdk.management,jdk.naming.dns,"
           + "jdk.net,jdk.unsupported,jdk.jcmd,jdk.jfr";
 
   private JavaRuntime() {}
 
-  /// Adds it to the folder `root`. What is needed on the way goes to `scratch`.
+  /// Adds the runtime to `root`. Temporary files go to `scratch`.
   static void add(Debian debian, Platform platform, Path root, Path scratch) throws IOException {
     Path runtime = root.resolve(Image.JAVA);
     if (platform.isThisMachine()) {
@@ -46,7 +46,7 @@ final class JavaRuntime {
     }
   }
 
-  /// Nothing is compressed here: the layer is, and a start reads plain classes faster.
+  /// The runtime is not compressed, because the layer is, and uncompressed classes load faster.
   private static void link(Path runtime, List<String> source) throws IOException {
     var words = new ArrayList<String>();
     words.add(Path.of(System.getProperty("java.home"), "bin", "jlink").toString());

@@ -142,7 +142,7 @@ public final class Main implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     if (prefix != null) {
-      // A mistake shall show before the build, not after it.
+      // Validate the target first, so that a mistake is reported before the build.
       ImageReference _ = target(prefix, Image.STORE);
     }
     output = Files.createDirectories(output).toRealPath();

@@ -3,12 +3,12 @@ package io.kvorum.images;
 import java.util.List;
 import java.util.Locale;
 
-/// A kind of processor that images are made for.
+/// A CPU architecture that images are built for.
 enum Platform {
   AMD64("amd64", "x86_64-linux-gnu", "lib64/ld-linux-x86-64.so.2", "linux64", "x86_64"),
   ARM64("aarch64", "aarch64-linux-gnu", "lib/ld-linux-aarch64.so.1", "linux-aarch64", "aarch_64");
 
-  /// A native library of the member, in the jar whose name fits the glob `jar`.
+  /// A native library of the member, in the jar whose name matches the glob `jar`.
   record NativeLibrary(String jar, String entry) {}
 
   private final String javaName;
@@ -25,7 +25,7 @@ enum Platform {
     this.mavenName = mavenName;
   }
 
-  /// Whether this machine runs its programs.
+  /// Whether this is the current machine's platform.
   boolean isThisMachine() {
     return javaName.equals(System.getProperty("os.arch"));
   }

@@ -25,7 +25,7 @@ import java.util.zip.ZipOutputStream;
 /// @param built the folder of its last build
 record ProgramFiles(Path project, Path built) {
 
-  /// How much the start-up caches learn.
+  /// How much training the start-up caches get.
   enum Training {
     NONE,
     SHORT,
@@ -73,8 +73,8 @@ record ProgramFiles(Path project, Path built) {
     }
   }
 
-  /// Leaves out native code. The rest is stored plain: the layer compresses a whole jar better than
-  /// a jar does each class.
+  /// Copies a jar without its native code. Entries are stored uncompressed, because compressing the
+  /// whole layer works better than compressing each class.
   private static void repack(Path from, Path to) throws IOException {
     try (var jar = new ZipFile(from.toFile());
         var out = new ZipOutputStream(new BufferedOutputStream(Files.newOutputStream(to)))) {
@@ -90,7 +90,7 @@ record ProgramFiles(Path project, Path built) {
         }
       }
     }
-    // A JVM ignores its cache when a jar's time is not the one that it had in the training.
+    // A JVM ignores its cache if a jar's modification time has changed since the training run.
     Files.setLastModifiedTime(to, FileTime.from(Archive.FILE_TIME));
   }
 
@@ -116,7 +116,8 @@ record ProgramFiles(Path project, Path built) {
     }
   }
 
-  /// The kernel itself starts the JVM for such a file, so it needs no shell.
+  /// Adds the client commands as `#!` files. The kernel starts the JVM directly, so no shell is
+  /// needed.
   private static void addClientCommands(Path root) throws IOException {
     for (String name : List.of("ctl", "etcdctl")) {
       Path file = root.resolve("usr/local/bin").resolve(name);
@@ -125,7 +126,7 @@ record ProgramFiles(Path project, Path built) {
     }
   }
 
-  /// Makes the caches and the files of arguments, by the scripts that the launcher uses as well.
+  /// Creates the caches and argument files, with the same scripts as the launcher.
   void finish(Image image, Training training, Path root) throws IOException {
     var words = new ArrayList<String>();
     words.add(project.resolve("packaging/images/finish.sh").toString());

@@ -25,7 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/// Pushes archives as they are, so the registry has the digests that the archives have.
+/// Pushes archives unchanged, so that their digests are the same in the registry.
 final class Registry {
 
   private Registry() {}
@@ -39,7 +39,7 @@ final class Registry {
         : retrievers.dockerConfig(Path.of(folder, "config.json"));
   }
 
-  /// Pushes the archives of one image, and under the tag an index of their platforms.
+  /// Pushes the archives of one image, and tags an index of their platforms.
   ///
   /// @return the digest of the index
   static DescriptorDigest push(
@@ -48,7 +48,7 @@ final class Registry {
     var http = new FailoverHttpClient(insecure, insecure, _ -> {});
     try {
       if (!insecure) {
-        // Jib would try a refused certificate again and again, for a minute.
+        // Fail fast: Jib would retry a rejected certificate for a minute.
         URI.create("https://" + target.getRegistry()).toURL().openConnection().connect();
       }
       RegistryClient client = logIn(target, http);

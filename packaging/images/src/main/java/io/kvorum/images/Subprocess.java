@@ -4,14 +4,14 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// Runs another program to its end.
+/// Runs a program and waits for it to exit.
 final class Subprocess {
 
   private Subprocess() {}
 
-  /// What it printed on both streams.
+  /// Returns the program's combined output.
   ///
-  /// @param task what the program is run for, as it follows the word "cannot"
+  /// @param task what the program does, worded to follow "cannot" in an error message
   static String run(String task, List<String> words) throws IOException {
     var builder = new ProcessBuilder(words).redirectErrorStream(true);
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));

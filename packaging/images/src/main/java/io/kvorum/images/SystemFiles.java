@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// What a JVM and RocksDB need of an operating system, taken from Debian's packages: some shared
-/// libraries, a locale and the public authorities. No program is among it.
+/// The operating system files that the JVM and RocksDB need, taken from Debian packages: some
+/// shared libraries, a locale and the public CAs. No executables are included.
 final class SystemFiles {
 
   private static final List<String> PACKAGES =
@@ -44,7 +44,7 @@ final class SystemFiles {
 
   private SystemFiles() {}
 
-  /// Adds them to the folder `root`, which has the Java runtime already.
+  /// Adds the files to `root`, which must already contain the Java runtime.
   static void add(Debian debian, Platform platform, Path root) throws IOException {
     for (String name : PACKAGES) {
       DebianPackage found = debian.fetch(name);
@@ -61,7 +61,8 @@ final class SystemFiles {
     trustPublicAuthorities(root);
   }
 
-  /// Jib's layers hold no links. The loader asks for the link's name, so the library moves there.
+  /// Jib's layers cannot hold symbolic links. The loader uses the link's name, so each library
+  /// replaces its link.
   private static void keepLinkedNames(Path folder) throws IOException {
     for (Path file : Folders.walk(folder)) {
       if (Files.isSymbolicLink(file)) {
@@ -70,7 +71,7 @@ final class SystemFiles {
     }
   }
 
-  /// The JDK's own list may hold the private authorities of the machine that builds.
+  /// Replaces the JDK's trust store, which may contain private CAs of the build machine.
   private static void trustPublicAuthorities(Path root) throws IOException {
     Path list = root.resolve(Image.JAVA).resolve("lib/security/cacerts");
     Files.deleteIfExists(list);
@@ -94,8 +95,8 @@ final class SystemFiles {
     Folders.delete(root.resolve(AUTHORITIES));
   }
 
-  /// Has the image's own loader look for every library that the files in `root` need. A JDK that
-  /// was built for another distribution may need more than is there.
+  /// Uses the image's own loader to check that all required shared libraries are present. A JDK
+  /// that was built for another distribution may need additional ones.
   static void checkLibraries(Platform platform, Path root) throws IOException {
     Path java = root.resolve(Image.JAVA);
     String path = "%s:%s/lib:%2$s/lib/server".formatted(root.resolve(platform.libraries()), java);

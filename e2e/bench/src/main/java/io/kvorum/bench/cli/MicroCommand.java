@@ -160,7 +160,7 @@ public final class MicroCommand implements Callable<Integer> {
     return String.join(" ", text);
   }
 
-  /// By each operation.
+  /// The bytes allocated per operation.
   private static double allocated(RunResult result) {
     Result<?> allocation = result.getSecondaryResults().get(ALLOCATED);
     return allocation == null ? 0 : allocation.getScore();

@@ -51,7 +51,7 @@ public final class BenchCluster implements AutoCloseable {
   private final double secondsToFirstWrite;
   private boolean removed;
 
-  /// Starts the members and waits until each of them takes writes.
+  /// Starts the members and waits until each of them accepts writes.
   public BenchCluster(SystemUnderTest contender, int size, Path base, long quotaBytes) {
     this.contender = contender;
     this.quotaBytes = quotaBytes;
@@ -117,7 +117,7 @@ public final class BenchCluster implements AutoCloseable {
         .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("ready")).build());
   }
 
-  /// From the start of the processes until every member had taken a put.
+  /// The time from starting the processes until every member had accepted a put.
   public double secondsToFirstWrite() {
     return secondsToFirstWrite;
   }
@@ -141,7 +141,7 @@ public final class BenchCluster implements AutoCloseable {
     return (System.nanoTime() - begun) / 1e9;
   }
 
-  /// Lets `etcdctl` save a snapshot of the first member.
+  /// Saves a snapshot of the first member with `etcdctl`.
   ///
   /// @return the seconds that it took
   public double saveSnapshot() {
@@ -227,7 +227,7 @@ public final class BenchCluster implements AutoCloseable {
 
   /// Compacts the history up to a revision, unless that is 0.
   ///
-  /// @return the present revision
+  /// @return the current revision
   public long compact(long revision) {
     LoadEndpoint leader = leader();
     if (revision > 0) {
@@ -288,7 +288,7 @@ public final class BenchCluster implements AutoCloseable {
             return i;
           }
         } catch (StatusRuntimeException _) {
-          // It may be busy; another may lead, and there are more polls.
+          // The member may be busy. Try the others, and poll again.
         }
       }
       LockSupport.parkNanos(POLL_NANOS);
@@ -322,7 +322,7 @@ public final class BenchCluster implements AutoCloseable {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException _) {
-      // The hook runs already: the program was interrupted.
+      // The JVM is already shutting down, so the hook is running.
     }
   }
 

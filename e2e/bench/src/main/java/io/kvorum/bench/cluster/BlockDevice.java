@@ -27,7 +27,7 @@ final class BlockDevice {
   static Optional<BlockDevice> of(Path folder) {
     try {
       long device = ((Number) Files.getAttribute(folder, "unix:dev")).longValue();
-      // As glibc packs them.
+      // Unpack the device number as glibc does.
       long major = ((device >>> 8) & 0xfff) | ((device >>> 32) & ~0xfffL);
       long minor = (device & 0xff) | ((device >>> 12) & ~0xffL);
       Path stat = Path.of("/sys/dev/block/%d:%d/stat".formatted(major, minor));

@@ -21,7 +21,7 @@ final class MemberPolling {
 
   private MemberPolling() {}
 
-  /// Calls until there is an answer.
+  /// Retries the call until the member responds.
   static <T> T await(ServerProcess member, Function<Channel, T> call) {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (true) {
@@ -52,7 +52,7 @@ final class MemberPolling {
     }
   }
 
-  /// One call over a connection of its own.
+  /// Makes one call over a new connection.
   static <T> T once(LoadEndpoint endpoint, Function<Channel, T> call) {
     ManagedChannel channel = open(endpoint);
     try {

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// One member's process: its log file, CPU time and memory.
 public final class ServerProcess {
 
-  /// The kernel counts CPU time in these; fixed at 100 a second for all user programs.
+  /// The unit of CPU time in `/proc`. It is always 100 ticks per second for user programs.
   private static final double TICKS_PER_SECOND = 100;
 
   private static final int STAT_USER_TICKS = 11;
@@ -38,7 +38,7 @@ public final class ServerProcess {
   private final Path log;
   private Process process;
 
-  /// Starts it.
+  /// Starts the process.
   ServerProcess(List<String> command, LoadEndpoint endpoint, Path folder, Path log) {
     this.command = List.copyOf(command);
     this.endpoint = endpoint;
@@ -72,7 +72,7 @@ public final class ServerProcess {
     return endpoint;
   }
 
-  /// Fails with the end of its log if the process has ended.
+  /// Fails with the tail of the log if the process has exited.
   void checkAlive() {
     if (!process.isAlive()) {
       throw new IllegalStateException(
@@ -94,7 +94,7 @@ public final class ServerProcess {
   /// User and system time of all its threads so far.
   public double cpuSeconds() {
     String stat = read("stat");
-    // The second field, the program's name in parentheses, may hold blanks.
+    // The second field, the program's name in parentheses, may contain spaces.
     String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
     return (Long.parseLong(fields[STAT_USER_TICKS]) + Long.parseLong(fields[STAT_SYSTEM_TICKS]))
         / TICKS_PER_SECOND;
@@ -146,7 +146,7 @@ public final class ServerProcess {
     }
   }
 
-  /// A free port of the loopback address, which no other call has returned lately.
+  /// A free loopback port that no recent call has returned.
   static int freePort() {
     for (int attempt = 0; attempt < PORTS; attempt++) {
       int port = FIRST_PORT + Math.floorMod(nextPort.getAndIncrement(), PORTS);

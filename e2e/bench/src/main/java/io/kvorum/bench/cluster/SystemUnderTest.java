@@ -36,7 +36,8 @@ public record SystemUnderTest(String name, List<String> command) {
     };
   }
 
-  /// The project's folder: named by the launcher, else searched upwards from the working folder.
+  /// The project's root: set by the launcher, or else found by searching up from the working
+  /// directory.
   public static Path projectRoot() {
     Path at = Path.of(System.getProperty("kvorum.root", "")).toAbsolutePath();
     while (at != null && !Files.isExecutable(at.resolve("kvorum"))) {

@@ -9,10 +9,10 @@ enum BenchMetric {
   P99("p99 ms", "%.2f"),
   P999("p99.9 ms", "%.2f"),
 
-  /// Seconds of CPU of all server processes per 1,000 requests.
+  /// CPU seconds of all server processes per 1,000 requests.
   CPU("server cpu s/1k", "%.4f"),
 
-  /// Seconds of CPU of all server processes since they began.
+  /// CPU seconds of all server processes since they started.
   START_CPU("server cpu s", "%.2f"),
 
   /// Bytes written to the servers' disk, including those of other processes.
@@ -26,7 +26,7 @@ enum BenchMetric {
   /// The maximum, where there are too few samples for a percentile.
   LONGEST("longest s", "%.2f"),
 
-  /// Seconds of CPU of this program per 1,000 requests.
+  /// CPU seconds of the load generator per 1,000 requests.
   LOAD_CPU("load cpu s/1k", "%.4f"),
 
   /// Failed requests. A case with any is unreliable.

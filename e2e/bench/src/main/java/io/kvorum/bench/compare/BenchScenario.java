@@ -6,17 +6,17 @@ import io.kvorum.bench.cluster.SystemUnderTest;
 /// A group of cases that share a cluster.
 interface BenchScenario {
 
-  /// What the progress lines call it.
+  /// The scenario's name in progress lines.
   String name();
 
   int members();
 
-  /// Measures all its cases on one contender, whose clusters it starts and removes.
+  /// Measures all cases on one system. Starts and removes the clusters that it needs.
   void run(Run run);
 
-  /// One contender's turn in one round.
+  /// The run of one system in one round.
   ///
-  /// @param contender its place in the comparison
+  /// @param contender the system's index in the comparison
   record Run(
       SystemUnderTest program,
       int contender,

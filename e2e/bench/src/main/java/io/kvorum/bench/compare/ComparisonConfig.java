@@ -14,10 +14,10 @@ import java.util.Set;
 /// @param clientsPerConnection how many logical clients share a connection
 /// @param within the time budget for rounds after the first
 /// @param settle how long puts and reads run on every fresh cluster before its first case
-/// @param pause between puts and reads at rest: etcd commits what was put in the background
+/// @param pause the delay between puts and reads at rest, because etcd commits in the background
 /// @param trials the number of starts and failovers per round
 /// @param memory the length of the memory case
-/// @param loadedKeys how many keys the large stores have, one size after the other
+/// @param loadedKeys the key counts of the large stores
 public record ComparisonConfig(
     List<SystemUnderTest> contenders,
     List<Integer> members,
@@ -40,7 +40,7 @@ public record ComparisonConfig(
     long quotaBytes,
     Path folder) {
 
-  /// The kinds of cases, by the names of the command line.
+  /// The kinds of cases, as named on the command line.
   public enum Kind {
     PUT,
     RANGE,

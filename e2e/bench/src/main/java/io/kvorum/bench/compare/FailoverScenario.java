@@ -23,7 +23,7 @@ record FailoverScenario() implements BenchScenario {
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final long GAP_TIMEOUT_SECONDS = 60;
 
-  /// Puts of each client before the kill: all of them are under way then.
+  /// The number of puts per client before the kill, so that all clients are active by then.
   private static final int PUTS_BEFORE = 50;
 
   @Override
@@ -52,8 +52,8 @@ record FailoverScenario() implements BenchScenario {
     }
   }
 
-  /// One client: a thread that puts without pause, to the next member after each failure. Its gap
-  /// is the longest time between two answers, of which the second is to a put after the kill.
+  /// A thread that puts continuously, and switches to the next member after each failure. Its gap
+  /// is the longest time between two responses, where the second is to a put sent after the kill.
   private static final class Client implements Runnable {
     private final List<ManagedChannel> channels;
     private final int number;

@@ -20,7 +20,7 @@ record MemoryScenario(int members) implements BenchScenario {
 
   private static final Duration HISTORY = Duration.ofMinutes(1);
 
-  /// The idle time after the load is its length divided by this.
+  /// The idle time after the load is the load's duration divided by this.
   private static final int REST_SHARE = 5;
 
   @Override

@@ -6,13 +6,13 @@ import java.util.Optional;
 
 /// The bound that a metric should meet: a ratio to the first system, or an absolute value.
 ///
-/// @param atLeast whether the bound is a lower one
-/// @param absolute whether the figure itself is bounded, not its ratio
+/// @param atLeast whether it is a lower bound
+/// @param absolute whether it bounds the value itself instead of the ratio
 record PerformanceTarget(double bound, boolean atLeast, boolean absolute) {
 
   private static final String MANY = " c1000";
 
-  /// Least throughput and most CPU of puts, by members and clients.
+  /// The minimum throughput and maximum CPU for puts, per cluster size and client count.
   private record Puts(double rate, double cpu) {}
 
   private static final Map<BenchCase, Puts> PUTS =

@@ -24,11 +24,11 @@ record RequestScenario(int members) implements BenchScenario {
   private static final int MEDIUM = 100;
   private static final double READ_RATIO = 0.8;
 
-  /// Half of each, so that the code of both is warm.
+  /// Half reads and half puts, to warm up both code paths.
   private static final double SETTLING_READ_RATIO = 0.5;
 
-  /// Members are at rest when they take less than this share of a processor for so long. Three of
-  /// them that only exchange heartbeats take a few percent.
+  /// Members count as idle when they stay below this share of a CPU. Three members that only
+  /// exchange heartbeats use a few percent.
   private static final double REST_CPU_SHARE = 0.15;
 
   private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(500);

@@ -19,7 +19,7 @@ record StartScenario(int members) implements BenchScenario {
   static final int SECONDS_OF_LOAD = 3;
   private static final int CLIENTS = 10;
 
-  /// The case of one second of load, counted from 1.
+  /// The name of the case for one second of load, counted from 1.
   static String loadOf(int second) {
     return "puts in second " + second + " after a start";
   }

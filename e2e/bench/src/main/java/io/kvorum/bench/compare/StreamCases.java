@@ -10,7 +10,7 @@ import io.kvorum.bench.load.LoadResult;
 import io.kvorum.bench.load.WatchLoad;
 import io.kvorum.bench.load.WatchLoadResult;
 
-/// The cases that run over streams: watches and renewals of leases.
+/// The cases that use streams: watches and lease renewals.
 record StreamCases(BenchScenario.Run run, BenchCluster cluster, int members) {
 
   static final String WATCH = "watch, one key";
@@ -21,12 +21,12 @@ record StreamCases(BenchScenario.Run run, BenchCluster cluster, int members) {
   private static final int LEASES = 100;
   private static final long LEASE_SECONDS = 120;
 
-  /// Puts for each watcher: some seconds of events, and a first part that is not measured.
+  /// Puts per watcher: enough for a few seconds of events, plus an unmeasured warm-up.
   private static final long PUTS = 4;
 
   private static final long WARM_UP_PUTS = 1;
 
-  /// Puts a second at which a watch's latency is measured: few enough to be waited for.
+  /// The put rate for measuring watch latency, per second. It is low enough to avoid a backlog.
   private static final double CALM_RATE = 100;
 
   void measureAll() {

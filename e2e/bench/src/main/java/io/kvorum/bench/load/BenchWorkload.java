@@ -8,9 +8,9 @@ public interface BenchWorkload {
   /// Receives the outcome of a request, exactly once.
   interface Reply {
 
-    /// The request was answered as it should be.
+    /// The request succeeded.
     ///
-    /// @param kind its place in the work's kinds; 0 when there is one only
+    /// @param kind its index in `kinds`; 0 if there is only one kind
     void succeeded(int kind);
 
     void failed(String error);
@@ -29,6 +29,6 @@ public interface BenchWorkload {
 
   /// Sends the next request of a client.
   ///
-  /// @param turn how many requests of all clients came before
+  /// @param turn the number of earlier requests of all clients
   void send(int client, long turn, Reply reply);
 }

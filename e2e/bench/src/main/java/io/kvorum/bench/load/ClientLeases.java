@@ -13,7 +13,7 @@ final class ClientLeases {
 
   private ClientLeases() {}
 
-  /// The ids, by client.
+  /// Returns the lease IDs, indexed by client.
   static long[] grant(Connections connections, int clients, long ttlSeconds) {
     var request = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
     try {

@@ -29,7 +29,7 @@ public final class KeepAliveWorkload implements BenchWorkload {
     leases.get(client).renew(reply);
   }
 
-  /// One lease with its stream, which is opened by its first renewal and after each failure.
+  /// One lease and its stream. The stream opens on the first renewal and reopens after a failure.
   private static final class Renewed {
     private final Connections connections;
     private final int client;

@@ -1,7 +1,7 @@
 package io.kvorum.bench.load;
 
-/// Counts durations in buckets whose width grows with the duration, so that every percentile is
-/// right within about two per cent. Written by one thread.
+/// Counts durations in buckets that widen with the duration, so that every percentile is accurate
+/// to about 2%. Only one thread may write to it.
 public final class LatencyHistogram {
 
   /// Each power of two is divided into this many buckets.
@@ -34,7 +34,7 @@ public final class LatencyHistogram {
     return maxNanos / 1e6;
   }
 
-  /// The duration that the given share of all durations does not exceed.
+  /// The percentile for `share`, which is between 0 and 1.
   public double percentileMillis(double share) {
     long wanted = (long) Math.ceil(share * total);
     long seen = 0;

@@ -13,12 +13,12 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/// A closed loop of load: each logical client sends its next request when the one before is
-/// answered, or at its turn if the rate is limited. All of it runs on the one event loop of the
-/// connections, so nothing here is shared between threads but the counter for the progress line.
+/// A closed-loop load. Each logical client sends its next request when the previous one is
+/// answered, or when it is due if the rate is limited. Everything runs on the connections' event
+/// loop, so only the progress counter is shared between threads.
 ///
-/// With a limited rate the latency counts from the moment at which the request was due: a server
-/// that stalls is charged for the requests that could not be sent meanwhile.
+/// With a limited rate, latency is measured from the time when a request was due. This avoids
+/// coordinated omission: a stalled server is charged for the requests that it delayed.
 public final class Load {
 
   private static final long RETRY_DELAY_MILLIS = 10;
@@ -26,7 +26,7 @@ public final class Load {
   /// The load stops after this many consecutive failures.
   private static final int MAX_FAILURES_IN_A_ROW = 1_000;
 
-  /// How long the last answers may take.
+  /// The timeout for the last responses.
   private static final long DRAIN_SECONDS = 30;
 
   private final EventLoopGroup loop;
@@ -35,7 +35,7 @@ public final class Load {
   private final LongAdder answered = new LongAdder();
   private final CompletableFuture<LoadResult> outcome = new CompletableFuture<>();
 
-  /// Below, fields of the event loop.
+  /// This field and those below are confined to the event loop.
   private final LatencyHistogram latencies = new LatencyHistogram();
 
   private final List<LatencyHistogram> latenciesByKind;
@@ -59,18 +59,18 @@ public final class Load {
     return new Load(connections.loop(), plan, new UnaryWorkload(connections, requests));
   }
 
-  /// How many requests have been answered so far; from any thread.
+  /// The number of requests answered so far. Thread-safe.
   public long answered() {
     return answered.sum();
   }
 
-  /// Begins on the event loop.
+  /// Starts the load on the event loop.
   public CompletableFuture<LoadResult> start() {
     loop.execute(this::begin);
     return outcome;
   }
 
-  /// Runs to its end.
+  /// Runs the load and waits for it to finish.
   public LoadResult run() {
     try {
       var running = start();
@@ -122,7 +122,7 @@ public final class Load {
     return named;
   }
 
-  /// One logical client, with at most one request on its way.
+  /// One logical client, with at most one request in flight.
   private final class Client implements BenchWorkload.Reply {
     private final int number;
     private long due;

@@ -2,14 +2,14 @@ package io.kvorum.bench.load;
 
 /// A member's client address.
 ///
-/// @param secure whether its URL says that it speaks TLS
+/// @param secure whether its URL scheme is https
 public record LoadEndpoint(String host, int port, boolean secure) {
 
   private static final String PLAIN = "http://";
   private static final String SECURE = "https://";
   private static final int MAX_PORT = 65_535;
 
-  /// One that is not known to speak TLS.
+  /// An endpoint without an https scheme.
   public LoadEndpoint(String host, int port) {
     this(host, port, false);
   }
@@ -26,7 +26,7 @@ public record LoadEndpoint(String host, int port, boolean secure) {
         return new LoadEndpoint(address.substring(0, colon), port, secure);
       }
     } catch (NumberFormatException _) {
-      // Falls through to the one message for all that is wrong with it.
+      // Fall through to the common error message.
     }
     throw new IllegalArgumentException(
         "--endpoints: '%s' is not an endpoint; write host:port, such as 127.0.0.1:2379"

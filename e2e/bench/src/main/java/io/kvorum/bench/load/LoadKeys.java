@@ -1,10 +1,10 @@
 package io.kvorum.bench.load;
 
-/// The keys of a load: numbers of a key space, written with leading zeroes to a fixed size.
+/// The keys of a load: numbers in a key space, zero-padded to a fixed size.
 ///
-/// @param size bytes of a key
-/// @param space how many keys there are
-/// @param sequential whether they come one after the other instead of at random
+/// @param size the key size in bytes
+/// @param space the number of keys
+/// @param sequential whether keys are chosen in order instead of at random
 public record LoadKeys(int size, long space, boolean sequential) {
 
   private static final int MAX_SIZE = 1024;

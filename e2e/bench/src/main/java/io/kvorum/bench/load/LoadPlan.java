@@ -4,10 +4,10 @@ import java.time.Duration;
 
 /// The size and pace of a load.
 ///
-/// @param clients logical clients, each with one request at a time
-/// @param total how many requests at most; 0 for no limit
-/// @param duration for how long at most; zero for no limit
-/// @param rate requests a second of all clients together; 0 for as fast as they are answered
+/// @param clients the number of logical clients, each with one request at a time
+/// @param total the maximum number of requests; 0 for no limit
+/// @param duration the maximum duration; zero for no limit
+/// @param rate the total requests per second; 0 for no limit
 public record LoadPlan(int clients, long total, Duration duration, double rate) {
 
   public LoadPlan {

@@ -33,7 +33,7 @@ public final class LoadReport {
     return text.toString();
   }
 
-  /// What watchers saw of the puts that a load made.
+  /// Formats the results of a watch load.
   public static String text(WatchLoadResult outcome) {
     var text = new StringBuilder();
     text.append(

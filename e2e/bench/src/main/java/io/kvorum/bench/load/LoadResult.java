@@ -7,7 +7,7 @@ import java.util.SortedMap;
 ///
 /// @param latencies of all requests that succeeded
 /// @param kinds the same for each kind of request, where there are several
-/// @param errors how often each error came
+/// @param errors the count of each error
 public record LoadResult(
     double seconds,
     LatencyHistogram latencies,

@@ -33,8 +33,8 @@ public final class ProgressLine implements AutoCloseable {
     return show(shown, load::answered, "requests", plan);
   }
 
-  /// @param done how many have been answered, or delivered, so far
-  /// @param plan whose total counts the same
+  /// @param done the number of requests answered, or events delivered, so far
+  /// @param plan its `total` must be in the same unit as `done`
   public static ProgressLine show(boolean shown, LongSupplier done, String what, LoadPlan plan) {
     var progress = new ProgressLine(shown, done, what, plan);
     if (shown) {

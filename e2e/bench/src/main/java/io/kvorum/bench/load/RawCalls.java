@@ -24,7 +24,7 @@ public final class RawCalls {
         .build();
   }
 
-  /// A stream in both directions.
+  /// A bidirectional stream.
   static MethodDescriptor<byte[], byte[]> stream(MethodDescriptor<?, ?> method) {
     return MethodDescriptor.<byte[], byte[]>newBuilder()
         .setType(MethodDescriptor.MethodType.BIDI_STREAMING)

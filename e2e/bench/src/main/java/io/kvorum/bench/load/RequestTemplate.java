@@ -36,7 +36,7 @@ public record RequestTemplate(
     int minResponseBytes,
     LongConsumer answered) {
 
-  /// One place for a key.
+  /// The position of one key in the template.
   ///
   /// @param distance the key's offset from the request's first key in the key space
   private record Slot(int offset, int distance) {}
@@ -164,13 +164,13 @@ public record RequestTemplate(
     return new RequestTemplate(name, method, template, slots, keys, stampOffset, bytes, answered);
   }
 
-  /// A blank key for each distance; a request asks for those that it wants, in any order.
+  /// Supplies a placeholder key for each distance. A request may use any of them, in any order.
   private interface Blanks {
     ByteString at(int distance);
   }
 
-  /// Finds the slots by building the request twice: at a distance's slots, and nowhere else, it
-  /// differs when only that distance's blank does.
+  /// Finds the slots by building the request again with one placeholder changed. The bytes that
+  /// differ are that placeholder's slots.
   private static RequestTemplate of(
       String name,
       MethodDescriptor<?, ?> method,

@@ -25,7 +25,7 @@ public final class UnaryWorkload implements BenchWorkload {
     this.shareOfFirst = shareOfFirst;
   }
 
-  /// @param shareOfFirst between 0 and 1: how many of all requests are of the first kind
+  /// @param shareOfFirst the fraction of requests that are of the first kind, between 0 and 1
   public static UnaryWorkload mixed(
       Connections connections, RequestTemplate first, RequestTemplate second, double shareOfFirst) {
     return new UnaryWorkload(connections, List.of(first, second), shareOfFirst);

@@ -26,10 +26,10 @@ public final class WatchLoad implements AutoCloseable {
   private final List<WatchLoadStream> streams = new ArrayList<>();
   private final CompletableFuture<Void> created = new CompletableFuture<>();
 
-  /// From any thread, for the progress line.
+  /// Read by the progress line's thread.
   private final LongAdder delivered = new LongAdder();
 
-  /// Below, fields of the watchers' event loop.
+  /// This field and those below are confined to the watchers' event loop.
   private LatencyHistogram latencies = new LatencyHistogram();
 
   private final TreeMap<String, Long> faults = new TreeMap<>();
@@ -38,8 +38,8 @@ public final class WatchLoad implements AutoCloseable {
   private long newestEvent;
   private CompletableFuture<Void> complete = new CompletableFuture<>();
 
-  /// Watchers that take the keys in turn and are spread over the streams, and these over the
-  /// connections. Returns when the server has created all of them.
+  /// Creates the watchers and waits until the server has confirmed them all. Watchers are spread
+  /// evenly over keys and streams, and streams over connections.
   public WatchLoad(Connections watching, int watchers, int streamCount, LoadKeys keys) {
     if (watchers < 1 || streamCount < 1) {
       throw new IllegalArgumentException("--watchers and --streams must be 1 or more");
@@ -64,7 +64,7 @@ public final class WatchLoad implements AutoCloseable {
     }
   }
 
-  /// On the watchers' event loop.
+  /// Runs on the watchers' event loop.
   private final class Sink implements WatchLoadStream.Sink {
     @Override
     public void created() {
@@ -95,13 +95,12 @@ public final class WatchLoad implements AutoCloseable {
     }
   }
 
-  /// How many events the watchers have got so far; from any thread.
+  /// The number of events received so far. Thread-safe.
   public long delivered() {
     return delivered.sum();
   }
 
-  /// Puts as planned, and waits until every watcher has got every event that is due to it. May be
-  /// called again.
+  /// Runs the puts, and waits until every watcher has received all its events. May be called again.
   public WatchLoadResult run(Connections putting, LoadPlan plan, int valueBytes) {
     var _ = expect(Long.MAX_VALUE);
     var putsOfKey = new long[Math.toIntExact(keys.space())];
@@ -151,7 +150,7 @@ public final class WatchLoad implements AutoCloseable {
       try {
         all.get(STALL_SECONDS, TimeUnit.SECONDS);
       } catch (TimeoutException _) {
-        // Looks again whether more has come.
+        // Check again whether more events have arrived.
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new IllegalStateException("interrupted while waiting for events", e);

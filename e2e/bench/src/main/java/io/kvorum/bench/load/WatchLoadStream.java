@@ -22,17 +22,17 @@ import java.util.List;
 /// timestamp.
 final class WatchLoadStream extends ClientCall.Listener<byte[]> {
 
-  /// Responses that may be on their way before the first is looked at.
+  /// The number of responses to request ahead (flow control).
   private static final int RESPONSES_AHEAD = 64;
 
   /// Receives the stream's events.
   interface Sink {
     void created();
 
-    /// A put's event has come.
+    /// Called for each put event.
     ///
-    /// @param stamp when its put was sent
-    /// @param now when it came
+    /// @param stamp when the put was sent
+    /// @param now when the event arrived
     void event(long stamp, long now);
 
     void fault(String what);

@@ -5,7 +5,7 @@ import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import java.util.Random;
 
-/// The puts that all measurements work on: keys of 8 bytes, values of 256.
+/// The puts that all microbenchmarks use: 8-byte keys and 256-byte values.
 public final class Puts {
 
   private static final int VALUE_BYTES = 256;

@@ -43,7 +43,7 @@ final class StoredKeys implements AutoCloseable {
     return kv;
   }
 
-  /// The next puts, key after key.
+  /// Applies the next batch of puts, cycling through the keys.
   Applied apply(int puts) {
     var batch = new ArrayList<Committed>(puts);
     for (int i = 0; i < puts; i++) {

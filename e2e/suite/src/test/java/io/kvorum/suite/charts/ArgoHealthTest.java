@@ -15,7 +15,7 @@ import org.luaj.vm2.LuaTable;
 import org.luaj.vm2.LuaValue;
 import org.luaj.vm2.lib.jse.JsePlatform;
 
-/// Argo CD's health check for a StoreCluster, with the cases beside it in Argo CD's own format.
+/// Tests Argo CD's health check for a StoreCluster, using test cases in Argo CD's own format.
 final class ArgoHealthTest {
 
   private static final Path FOLDER =

@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// A chart of this project, with the release and the namespace that tests give it.
+/// One of the project's Helm charts, with the release name and namespace that tests use.
 public enum Chart {
   OPERATOR("kvorum", "kvorum", "kvorum-system"),
   CLUSTER("kvorum-cluster", "demo", "default");

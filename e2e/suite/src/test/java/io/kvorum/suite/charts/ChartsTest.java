@@ -25,8 +25,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// What the charts render. `-Dgolden=rewrite` writes the texts beside the example values, the
-/// tables in the charts' READMEs, and `rbac.yaml` and `operator.yaml` in `manifests`.
+/// Tests the rendered charts. `-Dgolden=rewrite` regenerates the expected output next to the
+/// example values, the tables in the charts' READMEs, and `rbac.yaml` and `operator.yaml` in
+/// `manifests`.
 @ResourceLock(Chart.HELM)
 final class ChartsTest {
 

@@ -1,4 +1,4 @@
-/// The Helm charts and what is made from them, without a Kubernetes.
+/// Tests of the Helm charts and the files generated from them. They need no Kubernetes.
 @NullMarked
 package io.kvorum.suite.charts;
 

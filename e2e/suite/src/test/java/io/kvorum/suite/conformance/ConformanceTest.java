@@ -26,11 +26,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// A client can't tell Kvorum from etcd: the same sequences on both, each answer compared field by
-/// field. docs/use/compatibility.md lists the intended differences and their reasons; anything else
-/// fails, with the shortest sequence that shows it.
+/// Runs the same operation sequences on Kvorum and etcd, and compares each response field by field.
+/// docs/use/compatibility.md lists the intended differences. Any other difference fails the test,
+/// which prints the shortest sequence that reproduces it.
 ///
-/// `./kvorum conformance 5000` searches longer. A sequence that has failed stays in
+/// `./kvorum conformance 5000` searches longer. Sequences that once failed are kept in
 /// `conformance/*.txt`.
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 final class ConformanceTest {

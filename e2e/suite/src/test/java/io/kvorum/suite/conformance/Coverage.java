@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Counts what the sequences asked for: each method, each field of its request, each constant.
+/// Counts the methods, request fields and enum values that the sequences used.
 final class Coverage {
 
   private final Map<String, Integer> methods = new TreeMap<>();

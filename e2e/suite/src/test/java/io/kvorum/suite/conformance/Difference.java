@@ -27,11 +27,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/// Where two servers told a client something different.
+/// A step to which the two servers responded differently.
 ///
-/// @param step what was asked
-/// @param etcd what etcd answered
-/// @param kvorum what Kvorum answered
+/// @param step the request
+/// @param etcd etcd's response
+/// @param kvorum Kvorum's response
 record Difference(SequenceStep step, String etcd, String kvorum) {
 
   private static final long TTL_SLACK = 5;

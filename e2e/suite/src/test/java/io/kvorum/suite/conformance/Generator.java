@@ -34,7 +34,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/// Makes sequences: few keys, so that they collide; every option; mostly sound, sometimes wrong.
+/// Generates operation sequences. They use few keys so that operations collide, cover every option,
+/// and include some invalid requests.
 final class Generator {
 
   private static final int MAX_STEPS = 24;

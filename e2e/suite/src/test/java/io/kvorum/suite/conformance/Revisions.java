@@ -6,8 +6,8 @@ import com.google.protobuf.Message;
 import java.util.List;
 import java.util.Map;
 
-/// Moves revisions between a sequence, where they count from its beginning, and a server, where
-/// they count from the beginning of its life.
+/// Converts between a sequence's revisions, which are relative to its start, and a server's
+/// absolute revisions.
 final class Revisions {
 
   private Revisions() {}

@@ -15,9 +15,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// One operation of a sequence, in a form that a person reads and a file keeps: `KV/Range key:
-/// "a"`, `as:root Auth/UserList`, or `watch key: "a" start_revision: 1`. Revisions count from where
-/// the sequence began.
+/// One operation of a sequence, in a readable form that can be saved to a file: `KV/Range key:
+/// "a"`, `as:root Auth/UserList`, or `watch key: "a" start_revision: 1`. Revisions are relative to
+/// the start of the sequence.
 sealed interface SequenceStep {
 
   Message request();

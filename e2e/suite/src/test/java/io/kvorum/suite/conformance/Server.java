@@ -47,7 +47,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// One of the two that are compared: runs sequences, and writes down what it answers.
+/// One of the two compared servers. Runs sequences on it and records the responses.
 final class Server implements AutoCloseable {
 
   private static final Duration CALL_BOUND = Duration.ofMinutes(2);

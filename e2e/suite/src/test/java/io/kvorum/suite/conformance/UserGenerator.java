@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/// Makes the calls about users and roles, few of each, so that they meet.
+/// Generates auth calls. It uses only a few users and roles, so that the calls interact.
 final class UserGenerator {
 
   private static final List<String> USERS = List.of(Server.ROOT, "u", "v");

@@ -17,8 +17,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// What one watch was sent: its events one by one, since servers are free in how they bundle them,
-/// and how it ended.
+/// The events that one watch received, and how it ended. Events are listed one by one, because
+/// servers may batch them differently.
 final class WatchLog implements AutoCloseable {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

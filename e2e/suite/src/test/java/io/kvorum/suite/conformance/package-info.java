@@ -1,5 +1,5 @@
-/// Generated sequences of operations, run against the machine's real etcd and against Kvorum, and
-/// compared answer by answer.
+/// Runs generated operation sequences on the installed etcd and on Kvorum, and compares the
+/// responses.
 @NullMarked
 package io.kvorum.suite.conformance;
 

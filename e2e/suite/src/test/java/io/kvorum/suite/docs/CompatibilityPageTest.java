@@ -30,9 +30,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// docs/use/compatibility.md against what it is about: the descriptors of the API, the flags, the
-/// endpoints, and the tests that it names. The tables of etcd's side stand in
-/// `resources/compatibility`.
+/// Checks docs/use/compatibility.md against the API descriptors, the flags, the endpoints, and the
+/// tests that it names. The data on etcd is in `resources/compatibility`.
 final class CompatibilityPageTest {
 
   private static final Path ROOT = ProjectRoot.find();

@@ -6,8 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Tests as documents name them: `node.core.kv.KvTest#method`, below `io.kvorum`, or a script below
-/// the core's test resources.
+/// Resolves the test names in documents: `node.core.kv.KvTest#method`, relative to `io.kvorum`, or
+/// a script in the core's test resources.
 final class NamedTests {
 
   private static final Path ROOT = ProjectRoot.find();

@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// docs/use/walkthroughs.md names tests and scripts that exist, every script, and errors that the
-/// scripts show.
+/// Checks that docs/use/walkthroughs.md names only existing tests and scripts, names every script,
+/// and quotes only errors that the scripts show.
 final class WalkthroughsPageTest {
 
   private static final Path ROOT = ProjectRoot.find();

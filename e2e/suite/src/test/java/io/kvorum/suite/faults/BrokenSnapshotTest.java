@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A member that lags is sent the whole state, and the link breaks again and again while that is
-/// under way: what has arrived is not fetched anew, and in the end it has everything.
+/// Repeatedly breaks the connection while a lagging member receives a snapshot. The transfer
+/// resumes instead of restarting, and eventually completes.
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class BrokenSnapshotTest {
 

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// What happens to the files of a member that does not run. Folders are its `member` folder.
+/// Ways to damage the files of a stopped member. A folder argument is its `member` directory.
 final class Damage {
 
   private static final int HEADER_BYTES = 512;

@@ -32,9 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What a member says to damaged files: it serves with everything it has promised, or it ends with
-/// a code and a line that says what to do; and after that has been done, the cluster is well and
-/// nothing is lost.
+/// A member with damaged files either serves all acknowledged data, or exits with a code and a
+/// message that says what to do. After that remedy, the cluster is healthy and no data is lost.
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 final class DamageTest {
 

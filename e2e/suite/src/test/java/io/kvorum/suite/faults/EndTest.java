@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A member ends whenever it must, whatever its threads are about, and holds nothing any more.
+/// A member always exits when it must, whatever its threads are doing, and releases its resources.
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 final class EndTest {
 

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/// Something bad that is done to a cluster, and undone by `FaultyCluster.heal` unless it says
-/// otherwise. Members are meant by their place among those of the moment.
+/// A fault that is injected into a cluster. `FaultyCluster.heal` undoes it, unless noted otherwise.
+/// Members are identified by their index in the current member list.
 sealed interface Fault {
 
   void begin(FaultyCluster cluster) throws IOException;

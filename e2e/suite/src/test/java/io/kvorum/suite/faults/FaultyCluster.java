@@ -29,7 +29,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 
-/// Members as processes whose every link can be cut, and the operator's moves on them.
+/// A cluster of member processes in which any link can be cut. It also supports the changes that
+/// the operator makes.
 final class FaultyCluster implements AutoCloseable {
 
   static final Duration BOUND = Duration.ofMinutes(3);

@@ -20,12 +20,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Real members under faults drawn from seeds, while clients record what they are told: the history
-/// is linearizable, nothing acknowledged is lost, watchers and leases get what was promised, all
-/// members end with the same content, and the cluster serves again behind each fault.
+/// Runs real members under seeded random faults while clients record their operations. The history
+/// is linearizable, no acknowledged write is lost, the watch and lease guarantees hold, all members
+/// end with the same data, and the cluster recovers from each fault.
 ///
-/// `-Dseed=N` replays the faults of a seed; `-Dsuite.fire.minutes=30` goes on with fresh seeds for
-/// so long.
+/// `-Dseed=N` replays the faults of a seed. `-Dsuite.fire.minutes=30` continues with new seeds for
+/// that long.
 @Timeout(value = 24, unit = TimeUnit.HOURS)
 final class FireTest {
 

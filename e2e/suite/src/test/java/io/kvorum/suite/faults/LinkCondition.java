@@ -3,9 +3,8 @@ package io.kvorum.suite.faults;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// What becomes of bytes on their way from one member to another: they pass, they pass late or
-/// slowly, or they are held until the way is open again, as those of a connection whose packets get
-/// lost meanwhile.
+/// The state of the link from one member to another. Bytes pass normally, are delayed or throttled,
+/// or are held until the link recovers, as TCP does during packet loss.
 final class LinkCondition {
 
   private boolean held;

@@ -8,7 +8,7 @@ import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// The connections that one member makes to another: a proxy at an address of its own.
+/// A proxy, on its own address, for the connections from one member to another.
 final class LinkProxy implements AutoCloseable {
 
   private static final int CHUNK_BYTES = 16 << 10;

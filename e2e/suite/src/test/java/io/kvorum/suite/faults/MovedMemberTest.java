@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A member that comes back at another address under its old name, as a Pod that is made anew.
+/// A member returns with the same name and a new address, as a recreated Pod does.
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class MovedMemberTest {
 

@@ -14,9 +14,9 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// The network between members, as a TCP proxy on each way: it needs no rights and works on any
-/// machine. Every member is called the same by all others, but each finds another address behind
-/// the name, in a hosts file of its own.
+/// The network between members, with a TCP proxy on each link. It needs no privileges and works on
+/// any machine. Each member has its own hosts file, which resolves the other members' names to its
+/// proxies.
 final class ProxiedNetwork implements AutoCloseable {
 
   /// From one member to another.

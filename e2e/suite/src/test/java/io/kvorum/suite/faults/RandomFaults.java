@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/// Faults drawn from a seed: which kinds at all, so that those chosen come often, and then one or
-/// two at a time, again and again. Between them the cluster must serve.
+/// Injects seeded random faults. The seed first selects a subset of fault kinds, so that each
+/// occurs often, and then injects one or two at a time. The cluster must serve between faults.
 final class RandomFaults {
 
   /// Liveness: so many writes are acknowledged behind each fault.

@@ -22,20 +22,20 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The same requests to the machine's etcd and to Kvorum. Where the two answer alike, one answer
-/// stands in the script; where they don't, both do, below a comment that says why.
+/// Sends the same requests to the installed etcd and to Kvorum. If they respond alike, the script
+/// has one response. Otherwise it has both, below a comment that says why.
 ///
-/// - `post <path>` and `request <method> <path>` send the input as body, by curl
-/// - `sign-in <user> <password>` keeps the token for what follows, `as <user>` says the last one of
-///   a user, `token <text>` any other, and `token` none
-/// - `patience <text>` is the header `Grpc-Timeout` of what follows
-/// - `show <certificate>` for what follows, where one is asked for
-/// - `open <name> <path>` begins a stream, `lines <name> <n>` waits for as many lines of it, `close
-///   <name>` leaves it
-/// - `socket <name> <path>` opens a WebSocket, `say <name>` sends the input by it and waits for a
+/// - `post <path>` and `request <method> <path>` send the input as the body, with curl
+/// - `sign-in <user> <password>` gets a token for later requests, `as <user>` selects a user's last
+///   token, `token <text>` sets any token, and `token` clears it
+/// - `patience <text>` sets the `Grpc-Timeout` header of later requests
+/// - `show <certificate>` sets the client certificate of later requests
+/// - `open <name> <path>` opens a stream, `lines <name> <n>` waits for n lines, and `close <name>`
+///   closes it
+/// - `socket <name> <path>` opens a WebSocket, `say <name>` sends the input on it and waits for a
 ///   message, `hear <name>` waits for one more
 ///
-/// Ids and terms are masked.
+/// IDs and terms are masked.
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class GatewayTest {
 

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// docs/use/http.md is true: its commands, given to a shell in their order, print what stands below
-/// them.
+/// Runs the commands of docs/use/http.md in order, and checks that they print the documented
+/// output.
 @Timeout(600)
 final class HttpDocumentTest {
 

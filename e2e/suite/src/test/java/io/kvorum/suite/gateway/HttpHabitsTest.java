@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// HTTP/1 as old clients, people with `nc`, proxies and encoders speak it: what etcd answers is
-/// answered here.
+/// Kvorum accepts the same HTTP/1 variations as etcd: those of old clients, `nc`, proxies and
+/// encoders.
 @Timeout(1_800)
 final class HttpHabitsTest {
 

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A client that sends JSON to one member and writes down what comes back.
+/// A client that sends JSON to one member and records the responses.
 final class JsonClient implements AutoCloseable {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Streams of the JSON API that are long, or that their client does not read.
+/// Tests JSON API streams that are long, or that the client does not read.
 @Timeout(600)
 final class LongStreamsTest {
 

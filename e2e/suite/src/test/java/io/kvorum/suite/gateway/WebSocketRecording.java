@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// A WebSocket, and what came by it.
+/// A WebSocket and the messages it has received.
 final class WebSocketRecording implements WebSocket.Listener {
 
   private static final String END = "closed";

@@ -15,7 +15,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// One watch at one member, read response by response.
+/// A watch on one member, read one response at a time.
 final class BlockingWatch implements AutoCloseable {
 
   /// What comes next in the stream.

@@ -9,7 +9,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The store's own account of what changed, and what it therefore held at each revision.
+/// The store's own log of changes, from which its state at each revision is derived.
 final class ChangeLog {
 
   private final NavigableMap<Long, List<KeyChange>> commits = new TreeMap<>();

@@ -2,7 +2,7 @@ package io.kvorum.suite.history;
 
 import java.util.List;
 
-/// Everything that clients of one store say about it.
+/// The recorded histories of all clients of one store.
 record ClientHistories(
     List<RecordedOperation> operations, List<LeaseHistory> leases, List<WatchHistory> watches) {
 

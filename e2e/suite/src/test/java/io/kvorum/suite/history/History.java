@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// All operations of some clients, each recorded when it ends. A failure of any kind makes the
-/// outcome unknown: the judge allows such a write to have happened or not.
+/// The operations of several clients, each recorded when it completes. Any failure makes the
+/// outcome unknown: the checker allows such a write to have taken effect or not.
 final class History {
 
   private final Queue<RecordedOperation> operations = new ConcurrentLinkedQueue<>();

@@ -18,19 +18,22 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Decides whether a history is linearizable and durable, given the store's record of changes.
+/// Checks that a history is linearizable and durable, given the store's log of changes.
 ///
-/// The store numbers its changes, so the total order that linearizability asks for need not be
-/// searched: it is the order of revisions. What remains to be checked is that this order explains
-/// every answer (each acknowledged write stands where its answer said, whole and alone; each guard
-/// saw what was there before; each read equals the state at its revision), that nothing stands in
-/// it that nobody wrote or that was refused or stands there twice, and that it respects real time:
-/// what somebody had heard of before an operation began has a smaller or equal revision, and a
-/// smaller one than a write. This is exact for transactions over any keys, and linear in the
-/// history. It accepts no history that is not linearizable.
+/// Revisions already define a total order, so no search is needed. The checker verifies that:
 ///
-/// A deletion has no value that would name who did it. One without an answer is matched with what
-/// is left of the record, as is the end of a lease.
+/// - The order explains every response. Each acknowledged write is at its reported revision,
+///   complete and alone. Each guard saw the preceding state. Each read equals the state at its
+///   revision.
+/// - The log has no write that was never sent, was rejected, or appears twice.
+/// - The order respects real time. An operation's revision is at least as high as any revision
+///   observed before it began, and higher if it is a write.
+///
+/// The check is exact for transactions on any keys, and linear in the size of the history. It never
+/// accepts a history that is not linearizable.
+///
+/// A deletion has no value that identifies its author. So unanswered deletions and lease
+/// expirations are matched with the remaining entries of the log.
 public final class HistoryChecker {
 
   private static final int SHOWN_VIOLATIONS = 20;

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// The judge bites: each kind of wrong history is refused, and a right one is not.
+/// The checker rejects each kind of invalid history, and accepts a valid one.
 final class HistoryCheckerTest {
 
   private static final long SECOND = 1_000_000_000;

@@ -2,10 +2,10 @@ package io.kvorum.suite.history;
 
 import org.jspecify.annotations.Nullable;
 
-/// One event of the store's own record: at `revision`, `key` was set to `value`, or deleted if that
-/// is null.
+/// One event in the store's log of changes: at `revision`, `key` was set to `value`, or deleted if
+/// that is null.
 ///
-/// @param lease the lease that the value ends with, 0 for none
+/// @param lease the lease that the key is attached to, or 0 for none
 record KeyChange(long revision, String key, @Nullable String value, long lease) {
 
   KeyChange(long revision, String key, @Nullable String value) {

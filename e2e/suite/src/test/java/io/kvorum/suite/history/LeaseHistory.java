@@ -2,10 +2,10 @@ package io.kvorum.suite.history;
 
 import java.util.List;
 
-/// What a client did with a lease of its own.
+/// The history of one client's lease.
 ///
-/// @param renewals the grant and each renewal that succeeded
-/// @param revoked when it began to revoke it, `NEVER` if it did not
+/// @param renewals the grant and each successful renewal
+/// @param revoked when the client started to revoke it, or `NEVER`
 record LeaseHistory(long id, List<Renewal> renewals, long revoked) {
 
   static final long NEVER = Long.MAX_VALUE;

@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Decides whether leases ended as they may: once, with all their keys at one revision, and not
-/// before their time unless they were revoked.
+/// Checks that each lease ended once, deleted all its keys at one revision, and did not end before
+/// its TTL unless it was revoked.
 final class LeaseHistoryChecker {
 
   private final Map<Long, LeaseHistory> lives = new HashMap<>();

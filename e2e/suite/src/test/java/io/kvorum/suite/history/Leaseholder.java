@@ -13,8 +13,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/// A client whose keys end with leases: it attaches some to each, renews it for a while, and then
-/// revokes it or lets it end.
+/// A client that grants leases, attaches keys to each, renews it for a while, and then revokes it
+/// or lets it expire.
 final class Leaseholder {
 
   private static final int SECONDS = 2;

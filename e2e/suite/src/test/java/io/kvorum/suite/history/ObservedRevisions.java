@@ -4,7 +4,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// Which revisions somebody had heard of when: what one client was told is committed for all.
+/// The revisions that any client had observed at each point in time. A revision that one client has
+/// seen is committed for all.
 final class ObservedRevisions {
 
   /// From this time on, this revision had been heard of.

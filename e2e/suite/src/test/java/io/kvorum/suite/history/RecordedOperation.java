@@ -2,10 +2,10 @@ package io.kvorum.suite.history;
 
 import java.util.List;
 
-/// What one client asked for and learned. Times are of one monotonic clock, in nanoseconds.
+/// One client operation and its result. Times are in nanoseconds, from one monotonic clock.
 ///
-/// `invoked` is taken before the request leaves, `completed` after the answer arrived. A value is
-/// written once in the whole history, so that an event names the operation it came from.
+/// `invoked` is taken before the request is sent, and `completed` after the response arrives. Each
+/// value is unique in the history, so an event identifies the operation that caused it.
 record RecordedOperation(Request request, Result result, long invoked, long completed) {
 
   sealed interface Request {}

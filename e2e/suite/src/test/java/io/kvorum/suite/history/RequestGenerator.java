@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 
-/// What one client asks for next, drawn from its seed and from what it has seen.
+/// Generates a client's next request from its seed and from the responses it has seen.
 final class RequestGenerator {
 
   private static final int KEYS = 24;

@@ -9,8 +9,8 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// A client that watches some keys from revision 1 on, now and then asks how far the watch is, and
-/// goes on at another member when a stream ends or falls silent.
+/// A client that watches keys from revision 1 and occasionally requests progress. It resumes at
+/// another member when its stream ends or goes silent.
 final class ResumingWatcher {
 
   private static final long SILENCE_MILLIS = 3_000;

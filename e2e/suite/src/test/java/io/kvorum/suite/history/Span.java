@@ -1,6 +1,6 @@
 package io.kvorum.suite.history;
 
-/// The keys from `from` on and before `to`; a single one where `to` is empty.
+/// The key range `[from, to)`, or the single key `from` if `to` is empty.
 record Span(String from, String to) {
 
   static Span of(String key) {

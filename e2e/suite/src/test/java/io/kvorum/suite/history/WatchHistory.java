@@ -2,9 +2,9 @@ package io.kvorum.suite.history;
 
 import java.util.List;
 
-/// What one watcher was sent, across all members it followed.
+/// The responses that one watcher received, across all members it connected to.
 ///
-/// @param startRevision what it asked for first
+/// @param startRevision the start revision of its first request
 record WatchHistory(String watcher, Span span, long startRevision, List<Delivery> deliveries) {
 
   /// One response: the changes in it, or none if it tells the progress alone.

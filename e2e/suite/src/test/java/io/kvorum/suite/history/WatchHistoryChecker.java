@@ -3,8 +3,8 @@ package io.kvorum.suite.history;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Decides whether watchers were sent every change once, in order, whole revisions at a time, and
-/// told of no progress ahead of the changes, also where they went on at another member.
+/// Checks that watchers received every change once, in order and in whole revisions, and that no
+/// progress notification came ahead of its changes. This must also hold across a failover.
 final class WatchHistoryChecker {
 
   private final ChangeLog chronicle;

@@ -14,10 +14,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// Clients that write, compare, delete and read overlapping keys through different members until
-/// stopped, each recording every operation it began.
+/// they are stopped. They record every operation that they start.
 ///
-/// A client stays with a member for some operations, or until one fails there, then takes the next
-/// of the endpoints that exist by then.
+/// A client switches to the next current endpoint after several operations, or after a failure.
 public final class Workload {
 
   private static final int OPERATIONS_PER_VISIT = 50;

@@ -38,10 +38,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A member's client port under what no client should send. Whatever comes, the member goes on: it
-/// answers others, takes no more memory than it may, and nothing of it is a defect in its log.
+/// Sends malformed and abusive traffic to a member's client port. The member keeps serving other
+/// clients, stays within its memory limit, and logs no internal error.
 ///
-/// `-Dseeds=20000` goes on for longer.
+/// `-Dseeds=20000` runs longer.
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class HostileClientsTest {
 

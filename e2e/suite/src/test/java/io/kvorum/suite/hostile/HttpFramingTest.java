@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Where a request over HTTP/1.1 ends, and what is refused because that can be seen in two ways:
-/// the same as in etcd, so that no proxy lets one request hide in another.
+/// Kvorum frames HTTP/1.1 requests as etcd does, and rejects the same ambiguous ones. This prevents
+/// request smuggling through a proxy.
 @Timeout(1_800)
 final class HttpFramingTest {
 

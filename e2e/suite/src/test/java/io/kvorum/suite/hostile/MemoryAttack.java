@@ -11,7 +11,7 @@ import io.kvorum.suite.members.MemberProcess;
 import io.kvorum.testkit.hostile.Http2Bytes;
 import java.util.List;
 
-/// Ways in which a connection makes a member keep memory, by the rules of the protocol.
+/// Ways in which a protocol-compliant connection can make a member hold memory.
 enum MemoryAttack {
   IDLE_STREAMS,
   LONG_HEADERS,

@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// A limit on the memory of a program, as a container has one: a control group below that of the
-/// tests. Where none can be made, the JVM is told the limit instead, and nobody enforces it.
+/// Limits a program's memory with a child cgroup, as a container does. If no cgroup can be created,
+/// the limit is only passed to the JVM and is not enforced.
 final class MemoryGroup implements AutoCloseable {
 
   private final int megabytes;

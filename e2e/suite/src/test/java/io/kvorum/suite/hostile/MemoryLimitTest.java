@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// A member with the memory of a Pod, and clients that ask it to keep more than that.
+/// A member has a Pod's memory limit, and clients try to make it exceed that limit.
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 final class MemoryLimitTest {
 

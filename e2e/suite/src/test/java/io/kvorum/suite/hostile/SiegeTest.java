@@ -38,9 +38,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Three members whose ports for clients, members and metrics a hostile client attacks, while a
-/// polite one puts and reads: in plaintext, then with TLS. In the end all of them live and have the
-/// same content.
+/// A hostile client attacks the client, peer and metrics ports of three members, while a normal
+/// client puts and reads. It runs in plaintext and then with TLS. All members survive and end with
+/// the same data.
 @Timeout(value = 90, unit = TimeUnit.MINUTES)
 final class SiegeTest {
 

@@ -24,7 +24,7 @@ import io.kvorum.suite.history.StoreClient;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/// The store as an API server uses it: the requests it makes, and no others.
+/// A client that makes exactly the requests that the Kubernetes API server makes.
 final class ApiServerStorage implements AutoCloseable {
 
   static final String COMPACT_KEY = "compact_rev_key";

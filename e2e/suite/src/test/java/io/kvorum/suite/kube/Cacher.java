@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// A watch stream as the watch cache holds it.
+/// A watch stream, as the API server's watch cache uses it.
 final class Cacher {
 
   private static final int BOUND_SECONDS = 120;

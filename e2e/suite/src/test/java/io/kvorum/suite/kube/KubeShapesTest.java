@@ -33,9 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// The requests of Kubernetes' API server with what it reads of the answers, on Kvorum and on the
-/// machine's etcd: what holds for both is the contract, what is newer than the machine's etcd is
-/// asked of Kvorum alone.
+/// Runs the Kubernetes API server's requests on Kvorum and on the installed etcd, and checks the
+/// response fields that it reads. Features that the installed etcd lacks are tested only on Kvorum.
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 final class KubeShapesTest {
 

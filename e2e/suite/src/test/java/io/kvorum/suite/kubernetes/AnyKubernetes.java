@@ -3,6 +3,6 @@ package io.kvorum.suite.kubernetes;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Target;
 
-/// Marks a class of tests that hold on any Kubernetes. `./kvorum test --kubernetes` runs these.
+/// Marks a test class that works on any Kubernetes. `./kvorum test --kubernetes` runs these.
 @Target(ElementType.TYPE)
 @interface AnyKubernetes {}

@@ -11,7 +11,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A client that writes five times a second, and reads each time whether the status says Available.
+/// A client that writes five times per second, and checks each time whether the status says
+/// Available.
 final class AvailabilityProbe implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 

@@ -18,9 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Faults and edits at random and at the same time, each taken back after a while. The cluster
-/// becomes whole again, loses nothing, and its status says what a client sees. A soak takes an
-/// hour.
+/// Applies random, concurrent faults and edits, and reverts each after a while. The cluster
+/// recovers, loses no data, and its status matches what a client sees. A soak run takes an hour.
 @Order(3) // It takes minutes: no run shall end with it alone.
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 @AnyKubernetes

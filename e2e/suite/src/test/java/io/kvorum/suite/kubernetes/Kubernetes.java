@@ -20,10 +20,10 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
-/// A Kubernetes with the operator in it, as tests use it: by kubectl, in one namespace.
+/// A Kubernetes with the operator installed. Tests use it through kubectl, in one namespace.
 ///
-/// It is the embedded one, or with `./kvorum test --kubernetes` the one of the user's kubeconfig.
-/// They differ only in how a test reaches a member and how it causes a fault.
+/// It is the embedded Kubernetes or, with `./kvorum test --kubernetes`, the one in the user's
+/// kubeconfig. They differ only in how a test reaches a member and injects a fault.
 abstract class Kubernetes implements AutoCloseable {
 
   static final Duration COMMAND_BOUND = Duration.ofMinutes(2);

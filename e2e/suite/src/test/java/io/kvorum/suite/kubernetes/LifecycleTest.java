@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The main job: a cluster is applied, used, scaled, hurt and healed while clients write through
-/// all its members; nothing acknowledged is lost and every answer is explained by one order.
+/// The main scenario: a cluster is created, used, scaled, damaged and repaired while clients write
+/// through all its members. No acknowledged write is lost, and the history is linearizable.
 @Order(2) // It takes minutes: no run shall end with it alone.
 @AnyKubernetes
 final class LifecycleTest {

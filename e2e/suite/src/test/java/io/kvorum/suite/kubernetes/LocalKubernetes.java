@@ -12,8 +12,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// The embedded Kubernetes of this project as a user starts it, with the operator in it, in a
-/// folder of its own. Closing removes it with everything it started.
+/// The embedded Kubernetes with the operator, started as a user would, in its own directory.
+/// Closing it removes the directory and stops all its processes.
 final class LocalKubernetes extends Kubernetes {
 
   private static final Duration START_BOUND = Duration.ofMinutes(4);

@@ -23,8 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// What people do to their clusters with kubectl and did not mean: the data stays, the status says
-/// what is wrong, and whoever takes the edit back has the cluster they had.
+/// Accidental changes with kubectl. The data survives, the status says what is wrong, and reverting
+/// the change restores the cluster.
 @Order(1) // It takes minutes: no run shall end with it alone.
 @ResourceLock(SharedKubernetes.NODES)
 @ExtendWith(SharedKubernetes.class)

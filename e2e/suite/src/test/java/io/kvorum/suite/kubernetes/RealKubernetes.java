@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /// The Kubernetes of the user's kubeconfig, with the operator of this checkout installed.
 ///
-/// Tests need no route to Pods: they reach members through the API server. They get at processes
+/// Tests need no route to Pods: they reach members through the API server. They access processes
 /// and volumes through a privileged Pod on each node. Closing deletes the tests' namespaces and
 /// powers every node on; the operator stays installed.
 final class RealKubernetes extends Kubernetes {

@@ -14,10 +14,10 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `manifests/rbac.yaml` grants what the operator asks for, and nothing else.
+/// `manifests/rbac.yaml` grants exactly the permissions that the operator uses.
 ///
-/// The operator is given a reason for each of its rights, and the embedded Kubernetes notes what it
-/// asks for. A new right needs a new reason here.
+/// The test makes the operator use each permission, and the embedded Kubernetes logs its requests.
+/// A new permission needs a new scenario here.
 final class RightsTest {
 
   private static final Duration BOUND = TrialCluster.SETTLES;

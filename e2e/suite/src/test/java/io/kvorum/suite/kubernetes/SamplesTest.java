@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/// The API accepts each manifest that people copy, and knows every field in it.
+/// The API server accepts every sample manifest and recognizes all its fields.
 @ExtendWith(SharedKubernetes.class)
 final class SamplesTest {
 

@@ -9,8 +9,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
-/// One [Kubernetes] for all tests that leave it as they found it. It starts when the first one asks
-/// for it, and ends with the run.
+/// One [Kubernetes] that is shared by all tests that leave it unchanged. It starts on first use and
+/// stops at the end of the run.
 final class SharedKubernetes implements BeforeAllCallback, ParameterResolver {
 
   /// The lock that a test holds alone if it drains nodes, and with others if it runs Pods on them.

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// What `kubectl get kvc -w` shows of a cluster, from the moment it is formed.
+/// The rows that `kubectl get kvc -w` prints for a cluster, from the time it is formed.
 final class StatusRows implements AutoCloseable {
 
   private static final String COLUMNS =

@@ -27,11 +27,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 
-/// A StoreCluster that is applied, scaled, hurt and watched with kubectl, while clients write
-/// through all its members.
+/// A StoreCluster that a test creates, scales, damages and watches with kubectl, while clients
+/// write through all its members.
 ///
-/// After each act the cluster must settle, what `kubectl get kvc` says must be what the members
-/// themselves say, and the clients must have gone on. The time each act took is told at the end.
+/// After each action, the cluster must settle, `kubectl get kvc` must agree with the members, and
+/// the clients must have made progress. The duration of each action is printed at the end.
 final class TrialCluster implements AutoCloseable {
 
   private static final int CLIENTS = Effort.choose(5, 16);

@@ -12,8 +12,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `./kvorum up` and `down` as a user meets them: one at a time on a folder, nothing left running
-/// whatever ends it, and the data there again at the next start.
+/// Tests `./kvorum up` and `down`: only one instance runs per directory, no process is left behind
+/// however it exits, and the data survives a restart.
 final class UpTest {
 
   private static final Duration BOUND = Duration.ofMinutes(4);

@@ -8,8 +8,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceAccessMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/// The same operator with members of upstream etcd 3.4: nothing it does depends on what only our
-/// own members offer.
+/// Runs the operator with upstream etcd 3.4 members, to show that it needs no Kvorum-only feature.
 @ResourceLock(value = SharedKubernetes.NODES, mode = ResourceAccessMode.READ)
 @ExtendWith(SharedKubernetes.class)
 @AnyKubernetes

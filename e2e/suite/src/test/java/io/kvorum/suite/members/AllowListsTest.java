@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Whose certificates a member takes on its ports: as a real etcd beside it.
+/// A member accepts the same certificates on its ports as a real etcd does.
 @Timeout(600)
 final class AllowListsTest {
 

@@ -11,8 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What a member's log says of those who could not prove who they are, and of a port that asks
-/// nobody.
+/// Tests what a member logs about failed authentication, and about a port that requires none.
 @Timeout(300)
 final class AuthFailureLogTest {
 

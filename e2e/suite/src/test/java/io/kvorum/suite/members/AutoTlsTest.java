@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Three members that make their certificates themselves, towards clients and each other.
+/// Three members that generate their own client and peer certificates.
 @Timeout(600)
 final class AutoTlsTest {
 

@@ -6,7 +6,7 @@ import io.kvorum.testkit.Program;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/// Restoring a backup into a member of either product, with that product's own tool.
+/// Restores a backup into a Kvorum or etcd member, with that product's own tool.
 final class Backup {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A backup of either store, taken by the machine's own etcdctl, restores into the other one: keys,
-/// their history, revisions, hashes and leases as they were.
+/// A backup of Kvorum or etcd, taken with the installed etcdctl, restores into the other product.
+/// Keys, history, revisions, hashes and leases are preserved.
 @Timeout(900)
 final class BackupTest {
 

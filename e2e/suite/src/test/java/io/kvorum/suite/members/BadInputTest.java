@@ -15,8 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// What our member refuses to start with: one line that names what is wrong, and the documented
-/// exit code.
+/// A member rejects invalid startup input with a one-line message and the documented exit code.
 @Timeout(600)
 final class BadInputTest {
 

@@ -24,8 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/// A store that is filled with many keys, and then written to in every way that makes a revision
-/// until it is told to stop.
+/// Fills a store with many keys, and then runs every kind of write until it is stopped.
 final class BusyStore implements AutoCloseable {
 
   static final int KEYS = Effort.choose(10_000, 100_000);

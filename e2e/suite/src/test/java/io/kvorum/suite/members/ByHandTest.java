@@ -16,8 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// A cluster formed by hand, as tutorials do it: each member told its flags in another way, a
-/// fourth announced and joined, then removed, whereupon its process stops by itself.
+/// Forms a cluster manually, as tutorials do. Each member gets its flags in a different way. A
+/// fourth member is added and then removed, after which its process exits by itself.
 @Timeout(600)
 final class ByHandTest {
 

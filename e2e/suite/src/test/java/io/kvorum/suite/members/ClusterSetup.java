@@ -8,10 +8,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// One way to run a cluster: how many members, whether everybody shows certificates, and how root
-/// says who it is.
+/// One cluster configuration: the number of members, whether it uses mutual TLS, and how root
+/// authenticates.
 ///
-/// @param tls between members, and between them and clients
+/// @param tls whether peer and client traffic use TLS
 /// @param proxied whether clients reach each member through a gRPC proxy
 record ClusterSetup(int members, boolean tls, Root root, boolean proxied) {
 

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// All members killed at once under load, again and again: every acknowledged write is there, no
-/// refused one is, and what had no answer happened wholly or not at all.
+/// Repeatedly kills all members at once under load. Every acknowledged write survives, no rejected
+/// write appears, and each unanswered write is applied completely or not at all.
 @Timeout(value = 60, unit = java.util.concurrent.TimeUnit.MINUTES)
 final class CrashTest {
 

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Members that nobody lists find each other by a token of our discovery service: ours, and real
-/// ones. Its store is the other product's.
+/// Kvorum and etcd members find each other through a token of Kvorum's discovery service. The
+/// service stores its data in the other product.
 @Timeout(600)
 final class DiscoveryServiceTest {
 

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Members that nobody lists find each other below a token of API v2: ours in a real etcd, and real
-/// ones in ours.
+/// Members find each other with API v2 discovery: Kvorum members through a real etcd, and etcd
+/// members through Kvorum.
 @Timeout(600)
 final class DiscoveryTest {
 

@@ -35,7 +35,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Bugs and weaknesses of etcd that only show in whole processes, each shown not to be here.
+/// Shows that Kvorum does not have the etcd bugs and weaknesses that appear only in whole
+/// processes.
 @Timeout(600)
 final class EtcdProcessBugsTest {
 

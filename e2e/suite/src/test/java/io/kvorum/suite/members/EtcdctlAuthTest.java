@@ -29,8 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Users, roles and rights: the machine's own etcdctl can't tell Kvorum from etcd, but for what
-/// docs/use/compatibility.md says.
+/// For users, roles and permissions, the installed etcdctl sees no difference between Kvorum and
+/// etcd, except those in docs/use/compatibility.md.
 @Timeout(600)
 final class EtcdctlAuthTest {
 

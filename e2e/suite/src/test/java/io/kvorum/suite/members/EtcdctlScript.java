@@ -16,16 +16,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Runs a script of etcdctl commands against one endpoint, and tells what each printed, without
-/// what is different at each run: ids, durations, addresses.
+/// Runs a script of etcdctl commands against one endpoint, and returns each one's output without
+/// the values that vary between runs: IDs, durations and addresses.
 ///
-/// One command a line. Behind `<<` stands what the command reads, with `\n` for an end of line.
+/// Each line is one command. Its standard input follows `<<`, with `\n` for a newline.
 ///
-/// - `X = command` keeps the id that is printed last, for `$X` in later lines
+/// - `X = command` saves the last printed ID, for `$X` in later lines
 /// - `all: command` goes to all endpoints instead of one
-/// - `until 'pattern': command` repeats it until exit code and output fit
+/// - `until 'pattern': command` repeats it until the exit code and output match
 /// - `start X = command` leaves it running, `read X n` waits for n more lines of it, `stop X`
-///   interrupts it and tells the rest
+///   interrupts it and returns the rest
 final class EtcdctlScript implements AutoCloseable {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

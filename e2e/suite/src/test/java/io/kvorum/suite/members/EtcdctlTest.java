@@ -21,8 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Every command of the machine's own etcdctl prints the same of Kvorum and of etcd, in every
-/// setting: one member or three, in plaintext or with certificates, with and without users.
+/// Every command of the installed etcdctl prints the same output for Kvorum and etcd: with one or
+/// three members, with and without TLS, and with and without authentication.
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class EtcdctlTest {
 

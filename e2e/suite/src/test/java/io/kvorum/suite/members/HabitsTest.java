@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// What tools and scripts around etcd rely on without a word in its documentation.
+/// Undocumented etcd behavior that tools and scripts rely on.
 @Timeout(600)
 final class HabitsTest {
 

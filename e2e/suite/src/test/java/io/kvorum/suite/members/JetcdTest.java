@@ -62,7 +62,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// jetcd, the client of Java programs, with every one of its calls.
+/// Tests every call of jetcd, the Java client.
 @Timeout(600)
 final class JetcdTest {
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Today's member opens the data directory of every release, and answers what that release did.
+/// The current member opens the data directory of every release, and responds as that release did.
 final class KeptDataTest {
 
   private static final String DATA = "data.tar.gz";

@@ -35,8 +35,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// Everything that can be said to the lock and election services, on a new store, and what came
-/// back. The parties speak to one member after the other.
+/// Runs every call of the lock and election services on a new store, and records the responses. The
+/// clients use the members in turn.
 final class LockScript implements AutoCloseable {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Locks and elections: the services answer as etcd's, and etcdctl's contenders take turns.
+/// The lock and election services respond as etcd's do, and competing etcdctl processes take turns.
 @Timeout(600)
 final class LockTest {
 

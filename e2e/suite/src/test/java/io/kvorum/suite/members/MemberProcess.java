@@ -15,8 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One member: its name, its own loopback address with the usual ports, its folder, and its process
-/// while it runs.
+/// One member: its name, its own loopback address with the standard ports, its directory, and its
+/// process while it runs.
 public final class MemberProcess implements AutoCloseable {
 
   public static final int CLIENT_PORT = 2379;

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A running etcd moves in: many thousand keys, while it is written to, with all revisions and
-/// without, and from a file; and it could move out again.
+/// Migrates a running etcd with thousands of keys to Kvorum: under write load, with and without
+/// preserving revisions, and from a file. Also checks that a migration back is possible.
 @Timeout(600)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class MigrateTest {

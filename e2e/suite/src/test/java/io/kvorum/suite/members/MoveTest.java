@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A member moves to another address with its data, and one whose disk is gone is replaced, both
-/// while clients write: nothing that was acknowledged is lost, and no read is stale.
+/// While clients write, one member moves to a new address with its data, and one that lost its disk
+/// is replaced. No acknowledged write is lost, and no read is stale.
 @Timeout(600)
 final class MoveTest {
 

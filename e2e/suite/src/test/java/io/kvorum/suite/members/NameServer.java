@@ -11,8 +11,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// A real name server (dnsmasq) for the domain `example.com`, and the settings by which programs of
-/// ours ask it.
+/// A real name server (dnsmasq) for the domain `example.com`, and the settings that make Kvorum's
+/// programs use it.
 final class NameServer implements AutoCloseable {
 
   static final String DOMAIN = "example.com";

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/// Whose members a test runs: ours, or the machine's etcd, which shows that the test itself is
-/// right. `-Dsuite.products=etcd,kvorum` runs both.
+/// The server that a test runs: Kvorum, or the installed etcd to validate the test itself.
+/// `-Dsuite.products=etcd,kvorum` runs both.
 public enum Product {
   ETCD,
   KVORUM;

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// No watch through a proxy misses an event, hears one twice or out of order: whatever is written
-/// and compacted meanwhile, and whichever members are killed. With members of ours and with etcd's.
+/// A watch through a proxy never misses, repeats or reorders an event, despite concurrent writes,
+/// compactions and killed members. Runs with both Kvorum and etcd members.
 @Timeout(600)
 final class ProxyFaultsTest {
 

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A gRPC proxy of ours with a loopback address of its own.
+/// A Kvorum gRPC proxy on its own loopback address.
 final class ProxyProcess implements AutoCloseable {
 
   /// Where it tells in plaintext how it is.

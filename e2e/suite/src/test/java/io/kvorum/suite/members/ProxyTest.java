@@ -50,8 +50,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What a gRPC proxy does beside passing calls on. The suites of the members run through it, too:
-/// see `Setting`.
+/// Tests what the gRPC proxy does besides forwarding calls. The member tests also run through it:
+/// see `ClusterSetup`.
 @Timeout(600)
 final class ProxyTest {
 

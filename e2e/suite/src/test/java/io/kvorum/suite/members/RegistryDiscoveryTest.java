@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Members that nobody lists find each other below a token of API v3, in a real etcd and in ours.
+/// Members find each other with API v3 discovery, through a real etcd and through Kvorum.
 @Timeout(600)
 final class RegistryDiscoveryTest {
 

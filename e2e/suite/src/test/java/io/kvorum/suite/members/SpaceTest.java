@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What is overwritten and compacted gives its disk space back by itself, and at once when somebody
-/// asks for a defragmentation, while the member serves on.
+/// The disk space of overwritten and compacted data is reclaimed automatically, or immediately by a
+/// defragmentation, while the member keeps serving.
 @Timeout(600)
 final class SpaceTest {
 

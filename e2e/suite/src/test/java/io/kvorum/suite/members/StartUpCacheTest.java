@@ -6,8 +6,8 @@ import io.kvorum.testkit.Program;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/// The start-up caches that the build makes. A JVM ignores one that does not fit, and says nothing:
-/// members would only start slowly.
+/// Checks the start-up caches that the build creates. A JVM silently ignores a cache that does not
+/// match, and members would then just start slowly.
 final class StartUpCacheTest {
 
   private static final Duration BOUND = Duration.ofMinutes(1);

@@ -25,8 +25,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/// Fills a store with everything that a backup must bring back, and reads all of a store, to be
-/// compared with another's.
+/// Fills a store with every kind of data that a backup must restore, and reads a whole store for
+/// comparison with another.
 final class StoreContents implements AutoCloseable {
 
   private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[] {0});

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The TCP gateway: connections to members in turn, ends that are passed on one way at a time, and
-/// endpoints that come and go.
+/// Tests the TCP gateway: round-robin connections, half-closed connections, and endpoints that fail
+/// and recover.
 @Timeout(600)
 final class TcpGatewayTest {
 

@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// An upgrade under load, and the way back. Old and new members serve together, the feature level
+/// An upgrade and a rollback under load. Old and new members serve together, the feature level
 /// rises last, and clients lose nothing that was acknowledged.
 ///
 /// `-Dsuite.old=FILE` names the `kvorum` program of an older release. Without it the old members
-/// are today's program, held at a low feature level: that tests the rules, but no old code.
+/// are the current program, held at a low feature level: that tests the rules, but no old code.
 final class UpgradeTest {
 
   private static final @Nullable String OLD_PROGRAM = System.getProperty("suite.old");

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// What is done to a cluster while it serves: a backup, defragmentation, compaction, and new
-/// certificates. No client notices.
+/// Maintenance on a serving cluster: backup, defragmentation, compaction and certificate rotation.
+/// Clients are not affected.
 @Timeout(value = 15, unit = java.util.concurrent.TimeUnit.MINUTES)
 final class UpkeepTest {
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// `backup` of API v2: a copy of a stopped member's data that starts in its place.
+/// `backup` of API v2 copies a stopped member's data, and the copy can replace that member.
 @Timeout(600)
 final class V2CopyTest {
 

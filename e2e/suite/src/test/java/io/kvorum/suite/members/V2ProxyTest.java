@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// A member too many becomes a proxy of those who came in time: ours, or real ones.
+/// A surplus member becomes a proxy for the Kvorum or etcd members that registered in time.
 @Timeout(600)
 final class V2ProxyTest {
 

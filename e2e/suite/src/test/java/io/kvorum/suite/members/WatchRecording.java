@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// Everything that one watch is told, in its order. When its stream breaks because a member is
-/// lost, it begins another one behind the last event, as clients do.
+/// Records the responses of one watch, in order. If its stream breaks because a member is lost, it
+/// resumes after the last event, as clients do.
 final class WatchRecording implements AutoCloseable {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

@@ -35,8 +35,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Single requests that read or change more than a member has memory for: every member goes on, all
-/// come to the same content, one that is killed in the middle too, and watches miss nothing.
+/// Single requests that read or change more data than fits in a member's memory. All members
+/// survive and converge, even one that is killed midway, and watches miss nothing.
 @Timeout(600)
 final class WideWritesTest {
 

@@ -19,7 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// The machine's Prometheus, with the chart's alerts.
+/// The installed Prometheus, running with the chart's alerts.
 public final class Prometheus implements AutoCloseable {
 
   private static final int PORT = 9090;

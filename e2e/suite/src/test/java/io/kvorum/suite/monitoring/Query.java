@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// What a panel, a variable or an annotation of a dashboard asks Prometheus.
+/// The Prometheus query of a dashboard's panel, variable or annotation.
 ///
-/// @param instant whether it asks about the present only
+/// @param instant whether it is an instant query instead of a range query
 public record Query(String dashboard, String place, String expression, boolean instant) {
 
   /// Those of all dashboards of the chart.

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The Debian package, in a root of its own: it installs, its member runs as its own user, an
-/// upgrade keeps data and configuration, and a purge asks before data goes.
+/// Tests the Debian package in a separate root directory: it installs, the member runs as its own
+/// user, an upgrade keeps data and configuration, and a purge asks before it deletes data.
 @Timeout(600)
 final class DebianPackageTest {
 

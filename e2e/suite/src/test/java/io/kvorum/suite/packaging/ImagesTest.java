@@ -15,7 +15,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The images for this machine's platform: what they hold, and that their programs run as any user.
+/// Tests the contents of the images for this machine's platform, and that their programs run as any
+/// user.
 final class ImagesTest {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

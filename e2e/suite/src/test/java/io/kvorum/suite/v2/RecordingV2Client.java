@@ -20,8 +20,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// A client of API v2 that writes down what it is told, without what differs from run to run:
-/// times, ids, raft's numbers.
+/// An API v2 client that records responses, without the values that vary between runs: times, IDs
+/// and Raft numbers.
 final class RecordingV2Client {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.random.RandomGenerator;
 
-/// Requests for keys as clients send them, and as they should not.
+/// Generates valid and invalid API v2 key requests.
 final class V2Generator {
 
   private static final List<String> PATHS =

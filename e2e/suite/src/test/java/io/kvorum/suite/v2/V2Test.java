@@ -23,11 +23,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// API v2 tells the same as etcd's: status, body and headers of every answer, over generated
-/// sequences of requests.
+/// Compares Kvorum's API v2 with etcd's over generated request sequences: the status, body and
+/// headers of every response.
 ///
-/// etcd's index already counts its own members when a client comes first, so Kvorum's is brought to
-/// the same number at the start, and both stay in step.
+/// etcd's initial index already counts its own members, so the test first advances Kvorum's index
+/// to the same number.
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 final class V2Test {
 

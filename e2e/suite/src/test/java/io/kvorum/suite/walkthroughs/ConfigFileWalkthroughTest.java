@@ -5,7 +5,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Two machines with a YAML file each; a third comes by flags, the second goes.
+/// Two machines are configured by YAML files. A third joins with flags, and the second leaves.
 @Timeout(600)
 final class ConfigFileWalkthroughTest {
 

@@ -1,6 +1,6 @@
 package io.kvorum.suite.walkthroughs;
 
-/// Who is `etcdctl` in a walkthrough. Both print the same.
+/// The program that acts as `etcdctl` in a walkthrough. Both print the same output.
 enum CtlProgram {
   ETCDCTL,
   KVORUM;

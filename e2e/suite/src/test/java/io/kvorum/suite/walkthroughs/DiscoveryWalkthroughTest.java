@@ -5,7 +5,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Members that do not know each other meet below a token, in another cluster or at a service.
+/// Members find each other through a discovery token, in another cluster or at a discovery service.
 @Timeout(600)
 final class DiscoveryWalkthroughTest {
 

@@ -14,8 +14,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The ids that documents print come of the URLs and tokens that they name, in Kvorum and in etcd.
-/// A member knows them before it has heard of any other, so it listens elsewhere than it says.
+/// The IDs in the documentation follow from the URLs and tokens given there, in both Kvorum and
+/// etcd. A member computes them before it contacts any peer, so it can listen on other addresses
+/// than it advertises.
 @Timeout(600)
 final class DocumentIdsTest {
 

@@ -5,7 +5,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Three machines with a package, its service and its environment file, and API v2 on them.
+/// Three machines that use a package's service unit and environment file, with API v2.
 @Timeout(600)
 final class EnvironmentFileWalkthroughTest {
 

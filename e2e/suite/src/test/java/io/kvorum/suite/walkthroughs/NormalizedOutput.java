@@ -8,8 +8,8 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// What a command printed without what differs from one run to the next: ids, versions, sizes,
-/// positions in the log, who leads, the widths of columns, and the order of what comes by its id.
+/// A command's output without what varies between runs: IDs, versions, sizes, log positions, the
+/// leader, column widths, and the order of rows that are sorted by ID.
 final class NormalizedOutput {
 
   /// Columns of tables that say other things each time, or for each cluster.

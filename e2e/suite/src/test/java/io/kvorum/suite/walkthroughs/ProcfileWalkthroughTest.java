@@ -5,7 +5,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A cluster on one machine: by a Procfile, then by three commands; a fourth member comes and goes.
+/// A cluster on one machine, started by a Procfile and then by three commands. A fourth member
+/// joins and leaves.
 @Timeout(600)
 final class ProcfileWalkthroughTest {
 

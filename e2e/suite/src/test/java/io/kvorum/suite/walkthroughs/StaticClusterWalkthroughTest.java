@@ -5,7 +5,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Three machines by flags with one dash; a member comes by the cluster's API, and goes.
+/// Three machines are configured by single-dash flags. A member is added through the cluster API,
+/// and then removed.
 @Timeout(600)
 final class StaticClusterWalkthroughTest {
 

@@ -21,32 +21,32 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// Runs the script of a walkthrough: what it has its reader type on each machine, and what that
-/// prints.
+/// Runs the script of a walkthrough: the commands that the reader types on each machine, and their
+/// output.
 ///
 /// ```
-/// machine NAME ADDRESS...    there is this machine; several addresses are the same
-/// machine NAME same NAME     another window on the same machine, with a folder of its own
-/// set NAME VARIABLE=VALUE    of the environment of its programs
-/// port NAME PORT             where its member serves clients
+/// machine NAME ADDRESS...    declares a machine with one or more addresses
+/// machine NAME same NAME     another terminal on the same machine, with its own folder
+/// set NAME VARIABLE=VALUE    sets an environment variable for its programs
+/// port NAME PORT             sets its member's client port
 /// file NAME PATH             writes the lines below into a file
 /// procfile NAME              puts the project's Procfile there
-/// start NAME                 starts the member by the command below
+/// start NAME                 starts the member with the command below
 /// unit NAME FILE             starts it as the service's unit does, with an environment file
 /// ready NAME...              waits until these serve
 /// on NAME                    runs the commands below and shows what they print
-/// let NAME VARIABLE          runs the command below until it succeeds; `{VARIABLE}` is what it printed
-/// retry NAME                 the same, again until they succeed
-/// begin NAME                 runs the command below beside the others
-/// until NAME on NAME         runs the command below on the second until what was begun has printed
-/// finished NAME              waits for the end of what was begun
+/// let NAME VARIABLE          runs the command below until it succeeds; `{VARIABLE}` is its output
+/// retry NAME                 like `on`, but repeats the commands until they succeed
+/// begin NAME                 runs the command below in the background
+/// until NAME on NAME         repeats the command below on the second until the background one prints
+/// finished NAME              waits for the background command to exit
 /// waits NAME TEXT...         waits until the member has logged this
-/// ended NAME                 waits until the member has ended by itself
+/// ended NAME                 waits until the member has exited by itself
 /// stop NAME...               stops members
 /// ```
 ///
-/// `{id MEMBER}` in a command is the member's id. The clients take turns; what only reads is asked
-/// by both, and both print the same.
+/// `{id MEMBER}` in a command is the member's ID. The two clients take turns. Both run each
+/// read-only command, and must print the same output.
 final class Walkthrough implements Golden.Interpreter, AutoCloseable {
 
   private static final Duration BOUND = Duration.ofMinutes(2);

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// A machine of a walkthrough: loopback addresses in place of its own, a folder in place of its
-/// disk, and the programs `etcd`, `etcdctl` and `kvorum` on its PATH.
+/// A simulated machine of a walkthrough. It has loopback addresses, a directory as its disk, and
+/// `etcd`, `etcdctl` and `kvorum` on its PATH.
 final class WalkthroughHost implements AutoCloseable {
 
   private static final int[] PORTS = {

@@ -8,7 +8,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/// What a hostile client sends on one connection, from random numbers alone.
+/// The bytes that a hostile client sends on one connection, generated from random numbers.
 enum Attack {
   NOISE {
     @Override
@@ -131,7 +131,7 @@ enum Attack {
       return http2.bytes();
     }
   },
-  /// Each change of the window is a walk over all streams.
+  /// Each change of the initial window makes the server visit all streams.
   WINDOW_FLOOD {
     @Override
     byte[] bytes(RandomGenerator random) {
@@ -145,7 +145,7 @@ enum Attack {
       return http2.bytes();
     }
   },
-  /// The answers have no window to be sent in.
+  /// The flow-control window is zero, so the server cannot send its responses.
   UNREAD_ANSWERS {
     @Override
     byte[] bytes(RandomGenerator random) {
@@ -177,7 +177,7 @@ enum Attack {
     }
   };
 
-  /// Open at the same time on one connection.
+  /// The number of concurrent streams on one connection.
   private static final int STREAMS = 10_000;
 
   private static final String JSON_BODY =
@@ -223,7 +223,7 @@ enum Attack {
   /// Watches `foo` from the first revision on.
   private static final byte[] WATCH = HexFormat.of().parseHex("0a070a03666f6f1801");
 
-  /// Asks for `foo`.
+  /// Gets `foo`.
   private static final byte[] RANGE = HexFormat.of().parseHex("0a03666f6f");
 
   /// The bytes of a connection.
@@ -235,7 +235,7 @@ enum Attack {
     return noise;
   }
 
-  /// The bytes with some of them changed, left out or repeated.
+  /// A copy of the bytes that may be corrupted, truncated or partly repeated.
   static byte[] damaged(byte[] bytes, RandomGenerator random) {
     byte[] damaged = bytes.clone();
     for (int i = random.nextInt(4); i > 0; i--) {

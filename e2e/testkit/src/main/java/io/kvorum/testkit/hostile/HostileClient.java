@@ -27,17 +27,17 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 
-/// A client that attacks ports: with what [Attack] makes up, and with what good clients have sent,
-/// altered. It leaves some of its connections open for a while, half said, and breaks others.
+/// A client that attacks ports with generated [Attack] traffic and with mutated recordings of real
+/// clients. It leaves some connections open in mid-request for a while, and aborts others.
 ///
-/// As a program: `HostileClient SECONDS FOLDER URL…`. The folder may have recordings, which
-/// [Recorder] makes, and a certificate for ports that ask for one.
+/// Usage: `HostileClient SECONDS FOLDER URL…`. The folder may hold recordings from [Recorder], and
+/// a certificate for ports that require one.
 public final class HostileClient {
 
-  /// What the name of a recording ends with.
+  /// The file name suffix of a recording.
   static final String RECORDING = ".recording";
 
-  /// Key and certificate, and the password of the file.
+  /// The file with the client's key and certificate, and its password.
   public static final String CERTIFICATE = "client.p12";
 
   public static final String PASSWORD = "hostile";
@@ -87,7 +87,7 @@ public final class HostileClient {
     return context;
   }
 
-  /// Who attacks does not care whom.
+  /// Trusts any certificate, because the attacker need not verify its target.
   private static final class Careless implements X509TrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) {}
@@ -101,7 +101,7 @@ public final class HostileClient {
     }
   }
 
-  /// Attacks on one connection; tells with what.
+  /// Runs one attack on one connection, and returns a description of it.
   public String attack(RandomGenerator random) {
     URI target = targets.get(random.nextInt(targets.size()));
     int kind = random.nextInt(ATTACKS.size() + Math.min(recordings.size(), ATTACKS.size()));
@@ -119,7 +119,7 @@ public final class HostileClient {
     try {
       send(connect(target, random), bytes, random);
     } catch (IOException refused) {
-      // It may be hung up on at any moment.
+      // The server may close the connection at any time.
       return name + " to " + target + ": " + refused.getMessage();
     }
     return name + " to " + target;
@@ -167,8 +167,8 @@ public final class HostileClient {
     return secure;
   }
 
-  /// Attacks for so many seconds. A defect of its own ends it with an error: who besieges members
-  /// shall not take silence for their strength.
+  /// Attacks for the given number of seconds. A bug in this client ends it with an error, so that a
+  /// test cannot pass just because no attack was sent.
   static void main(String[] arguments) throws Exception {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Long.parseLong(arguments[0]));
     List<URI> targets = Stream.of(arguments).skip(2).map(URI::create).toList();

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/// Writes HTTP/2 frames by hand, right or wrong as its caller likes.
+/// Writes raw HTTP/2 frames, valid or not.
 public final class Http2Bytes {
 
   static final byte[] PREFACE =
@@ -44,13 +44,13 @@ public final class Http2Bytes {
     return this;
   }
 
-  /// Tells how much may be sent on each stream.
+  /// Sets the initial flow-control window of all streams.
   public Http2Bytes initialWindow(int bytes) {
     return frame(
         SETTINGS, 0, 0, ByteBuffer.allocate(6).putShort(INITIAL_WINDOW_SIZE).putInt(bytes).array());
   }
 
-  /// The head of a gRPC call.
+  /// The headers of a gRPC call.
   public Http2Bytes call(int stream, String method, List<String> moreHeaders) {
     var block = new ByteArrayOutputStream();
     List<String> usual =
@@ -77,7 +77,7 @@ public final class Http2Bytes {
     return frame(HEADERS, END_HEADERS, stream, block.toByteArray());
   }
 
-  /// A gRPC message with the length that is claimed, which may be another than its own.
+  /// A gRPC message whose length prefix may differ from its real length.
   public Http2Bytes message(int stream, int compressed, long claimed, byte[] bytes, int flags) {
     var data = new ByteArrayOutputStream();
     data.write(compressed);
@@ -93,7 +93,7 @@ public final class Http2Bytes {
     return this;
   }
 
-  /// Writes the frames so far, and forgets them.
+  /// Writes and clears the buffered frames.
   void drainTo(OutputStream connection) throws IOException {
     out.writeTo(connection);
     out.reset();
@@ -109,7 +109,7 @@ public final class Http2Bytes {
     }
   }
 
-  /// A length with a prefix of 7 bits, then the text as it is.
+  /// Writes an HPACK string literal: a length with a 7-bit prefix, then the plain text.
   private static void text(ByteArrayOutputStream block, String text) {
     byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
     int rest = bytes.length - 0x7F;

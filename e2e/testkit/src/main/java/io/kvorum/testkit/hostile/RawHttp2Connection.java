@@ -9,8 +9,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// An HTTP/2 connection that sends whatever its caller likes and throws away what comes. The other
-/// side may hang up at any time: from then on nothing is sent.
+/// An HTTP/2 connection that sends arbitrary frames and discards what it receives. The server may
+/// close it at any time, and nothing is sent after that.
 public final class RawHttp2Connection implements AutoCloseable {
 
   private static final int PING_BYTES = 8;
@@ -33,7 +33,7 @@ public final class RawHttp2Connection implements AutoCloseable {
         in.skipNBytes(Byte.BYTES + Integer.BYTES + (lengthAndType >>> Byte.SIZE));
       } while ((byte) lengthAndType != Http2Bytes.PING);
     } catch (IOException _) {
-      // It has hung up, and reads no more.
+      // The server has closed the connection.
     }
     read.countDown();
   }
@@ -49,7 +49,7 @@ public final class RawHttp2Connection implements AutoCloseable {
     }
   }
 
-  /// Waits until the other side has read all, or has hung up; false if it does neither in time.
+  /// Waits until the server has read everything or closed the connection. Returns false on timeout.
   public boolean awaitRead(Duration bound) throws InterruptedException {
     send(last -> last.frame(Http2Bytes.PING, 0, 0, new byte[PING_BYTES]));
     return read.await(bound.toMillis(), TimeUnit.MILLISECONDS);

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// Stands before a port and keeps what clients send to it, connection by connection.
+/// A TCP proxy that records what clients send, per connection.
 public final class Recorder implements AutoCloseable {
 
   private static final int MAX_BYTES = 64 << 10;
@@ -27,7 +27,7 @@ public final class Recorder implements AutoCloseable {
     Thread.ofVirtual().start(this::accept);
   }
 
-  /// Writes what it has so far into a folder, a file for each connection.
+  /// Saves the recordings so far, one file per connection.
   public void save(Path folder, String name) throws IOException {
     int number = 0;
     for (ByteArrayOutputStream connection : connections) {
@@ -58,7 +58,7 @@ public final class Recorder implements AutoCloseable {
       Thread.ofVirtual().start(() -> pass(far, near, new ByteArrayOutputStream()));
       pass(near, far, sent);
     } catch (IOException ended) {
-      // So does the other side.
+      // One side has disconnected, so both sockets are closed.
       return;
     }
   }

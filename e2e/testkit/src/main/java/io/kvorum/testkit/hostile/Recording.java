@@ -7,12 +7,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/// What a good client sent on one connection, as the pattern for what a bad one sends.
+/// The bytes that a real client sent on one connection, as input for mutation.
 final class Recording {
 
   private static final int HEAD_BYTES = 9;
 
-  /// How often a frame comes that comes too often.
+  /// The maximum number of times that a frame is duplicated.
   private static final int MAX_REPEATS = 2_000;
 
   private final byte[] bytes;
@@ -21,7 +21,7 @@ final class Recording {
     this.bytes = bytes;
   }
 
-  /// The same with a few things changed: its frames, if it is HTTP/2, or any bytes.
+  /// A mutated copy. HTTP/2 is mutated frame by frame, and anything else byte by byte.
   byte[] altered(RandomGenerator random) {
     int preface = Http2Bytes.PREFACE.length;
     if (!Arrays.equals(bytes, 0, Math.min(bytes.length, preface), Http2Bytes.PREFACE, 0, preface)) {
@@ -53,7 +53,7 @@ final class Recording {
     int at = random.nextInt(frames.size());
     byte[] frame = frames.get(at);
     if (frame.length < HEAD_BYTES) {
-      // It has been cut, which is enough.
+      // The frame is already truncated, which is enough.
       return;
     }
     switch (random.nextInt(6)) {
@@ -61,7 +61,7 @@ final class Recording {
       case 1 -> frames.addAll(at, Collections.nCopies(random.nextInt(MAX_REPEATS), frame));
       case 2 -> Collections.swap(frames, at, random.nextInt(frames.size()));
       case 3 -> frames.set(at, Attack.damaged(frame, random));
-      // Its type, its flags or its stream.
+      // Corrupt the frame's type, flags or stream ID.
       case 4 -> frames.set(at, changed(frame, 3 + random.nextInt(HEAD_BYTES - 3), random));
       default -> frames.set(at, changed(frame, random.nextInt(frame.length), random));
     }
