@@ -2,12 +2,12 @@ package io.kvorum.node.runtime.config;
 
 import java.time.Duration;
 
-/// How users are known.
+/// The authentication settings.
 ///
-/// @param tokens what `--auth-token` says
-/// @param tokenTtl how long a simple token lives unused
-/// @param bcryptCost the logarithm of the work of one password hash
-/// @param certificateNames whether the common name of a client's certificate is a user's name
+/// @param tokens the value of `--auth-token`
+/// @param tokenTtl how long an unused simple token stays valid
+/// @param bcryptCost the bcrypt cost, which is logarithmic
+/// @param certificateNames whether the common name of a client certificate is a user name
 public record AuthSettings(
     TokenSpec tokens, Duration tokenTtl, int bcryptCost, boolean certificateNames) {
 

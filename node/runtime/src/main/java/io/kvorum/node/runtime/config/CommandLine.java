@@ -6,17 +6,17 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The command line by the rules of Go's flag package: one or two dashes, `-name value` or
-/// `-name=value`, a switch alone means true, the last of several wins.
+/// Parses a command line as Go's flag package does: one or two dashes, `-name value` or
+/// `-name=value`. A boolean flag without a value is true, and the last occurrence wins.
 ///
-/// @param help whether `-h` or `--help` stands in it; what follows is then not read
+/// @param help whether `-h` or `--help` was given; later arguments are then ignored
 record CommandLine(Map<String, FlagValue> given, boolean help) {
 
   static CommandLine parse(List<String> arguments) {
     return parse(arguments, FlagTable::find);
   }
 
-  /// @param table finds the flags that may be given; null for a name that is none
+  /// @param table looks up a flag by name; returns null for an unknown name
   static CommandLine parse(List<String> arguments, Function<String, @Nullable Flag<?>> table) {
     var given = new LinkedHashMap<String, FlagValue>();
     int at = 0;

@@ -27,8 +27,8 @@ import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.representer.Representer;
 import org.yaml.snakeyaml.resolver.Resolver;
 
-/// A configuration file in etcd's YAML: the keys are the names of the flags, TLS, discovery and
-/// socket options stand in objects of their own, durations may be whole nanoseconds.
+/// A configuration file in etcd's YAML format. Keys are flag names. TLS, discovery and socket
+/// options are nested objects. Durations may be integer nanoseconds.
 final class ConfigFile {
 
   private static final int MAX_BYTES = 1 << 20;
@@ -40,7 +40,7 @@ final class ConfigFile {
   private static final List<String> SECURE =
       List.of("cert", "key", "cacert", "insecure-transport", "insecure-skip-tls-verify");
 
-  /// Keys of nested objects, by the flag they set; those of deeper objects are joined by dots.
+  /// Maps the keys of nested objects to flags. The keys of deeper levels are joined by dots.
   private static final Map<String, Map<String, String>> NESTED =
       Map.of(
           "client-transport-security",
@@ -72,7 +72,7 @@ final class ConfigFile {
           "socket-options",
           Map.of("reuse-port", "socket-reuse-port", "reuse-address", "socket-reuse-address"));
 
-  /// Those of discovery by API v3: flat by the names of their flags, or as etcd nests them.
+  /// The keys of v3 discovery, either flat under their flag names or nested as in etcd.
   private static Map<String, String> discoveryKeys() {
     var keys = new TreeMap<String, String>();
     keys.put("token", "discovery-token");
@@ -97,7 +97,7 @@ final class ConfigFile {
     this.notices = notices;
   }
 
-  /// What the file gives, by flag.
+  /// Returns the file's values by flag name.
   static Map<String, FlagValue> read(String path, Consumer<ConfigNotice> notices) {
     var file = new ConfigFile(path, notices);
     Object root = file.parse(file.text());
@@ -125,8 +125,7 @@ final class ConfigFile {
 
   private @Nullable Object parse(String text) {
     var options = new LoaderOptions();
-    // Every scalar stays the text it is: a name of 0123 is no octal number, a token of "no" no
-    // false.
+    // Keep scalars as text: the name 0123 is not octal, and the token "no" is not false.
     var texts =
         new Resolver() {
           @Override
@@ -157,8 +156,7 @@ final class ConfigFile {
     }
   }
 
-  /// Of a key that stands there twice the last one counts, as in etcd; but not when it guards the
-  /// member.
+  /// Warns of duplicate keys; the last one wins, as in etcd. A duplicate security key is an error.
   private void noteRepeated(MappingNode object) {
     var seen = new HashSet<String>();
     for (NodeTuple pair : object.getValue()) {
@@ -174,7 +172,7 @@ final class ConfigFile {
     }
   }
 
-  /// Capital letters mean nothing in keys, as in etcd.
+  /// Keys are case-insensitive, as in etcd.
   private void take(String name, @Nullable Object value) {
     String key = name.toLowerCase(Locale.ROOT);
     Map<String, String> inner = NESTED.get(key);
@@ -226,7 +224,7 @@ final class ConfigFile {
     given.put(flagName, new FlagValue(text, new FlagValue.Source.File(path)));
   }
 
-  /// A truth value or a number as a flag takes it: for YAML `yes` and `1e3` are such, too.
+  /// Normalizes a YAML boolean or number, such as `yes` or `1e3`, to the syntax of flags.
   private static String plain(String text) {
     try {
       return switch (new Yaml(new SafeConstructor(new LoaderOptions())).load(text)) {
@@ -242,7 +240,7 @@ final class ConfigFile {
     }
   }
 
-  /// All keys of the file's first level, and what flag each is; an object is none.
+  /// Maps each top-level key to its flag. A section maps to its own name.
   private static Map<String, String> known() {
     var known = new TreeMap<String, String>();
     FlagTable.all().forEach(flag -> known.put(flag.name(), flag.name()));

@@ -1,6 +1,6 @@
 package io.kvorum.node.runtime.config;
 
-/// Something about the configuration that the log says once logging is set up.
+/// A message about the configuration, logged once logging is set up.
 public record ConfigNotice(boolean warning, String text) {
 
   static ConfigNotice warning(String text) {

@@ -5,17 +5,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// How the founders of a cluster find each other when nobody lists them.
+/// How the initial members find each other without `--initial-cluster`.
 public sealed interface DiscoveryConfig {
 
-  /// Below a URL of API v2, which is also the token that makes their ids.
+  /// Discovery through a v2 API URL, which is also the token that member ids derive from.
   ///
-  /// @param proxy for HTTP on the way there
+  /// @param proxy the HTTP proxy for reaching it
   record Http(URI url, Optional<URI> proxy) implements DiscoveryConfig {}
 
-  /// Below keys of API v3 in a running cluster.
+  /// Discovery through v3 API keys in a running cluster.
   ///
-  /// @param token under which they register; it also makes their ids
+  /// @param token the token that members register under and derive their ids from
   /// @param endpoints members of that cluster; `https` means TLS
   record Registry(
       String token, List<Url> endpoints, Timeouts timeouts, Tls tls, Credentials credentials)
@@ -25,19 +25,19 @@ public sealed interface DiscoveryConfig {
     }
   }
 
-  /// In SRV records of a domain.
+  /// Discovery through a domain's SRV records.
   ///
-  /// @param suffix behind the usual names of the services, if any
+  /// @param suffix appended to the service names, if not empty
   record Dns(String domain, String suffix) implements DiscoveryConfig {}
 
-  /// How long a running cluster is waited for. A zero keep-alive turns its ping off.
+  /// The timeouts for the discovery cluster. A zero keep-alive disables pings.
   record Timeouts(
       Duration dial, Duration request, Duration keepAliveTime, Duration keepAliveTimeout) {}
 
-  /// Files of the client's side of TLS; an empty path is none.
+  /// The client's TLS files. An empty path means none.
   record Tls(String certificate, String key, String authorities, boolean trustsAll) {}
 
-  /// Who asks; an empty user is nobody.
+  /// The login for the discovery cluster. An empty user means none.
   record Credentials(String user, String password) {
 
     @Override

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Reads how the founders find each other, and refuses flags that say it twice.
+/// Reads the discovery flags, and rejects conflicting ones.
 final class DiscoveryReader {
 
   private final ResolvedFlags settings;
@@ -16,7 +16,7 @@ final class DiscoveryReader {
     this.settings = settings;
   }
 
-  /// The way that was chosen, or none: the members are listed.
+  /// Returns the discovery method, or empty if the members are listed.
   static Optional<DiscoveryConfig> read(ResolvedFlags settings) {
     return new DiscoveryReader(settings).discovery();
   }
@@ -107,7 +107,7 @@ final class DiscoveryReader {
         credentials());
   }
 
-  /// What is no URL becomes one.
+  /// Parses an endpoint, adding a scheme if it has none.
   private Url endpoint(String text, boolean secure) {
     if (text.isBlank()) {
       throw configuration("--discovery-endpoints must not contain empty endpoints");

@@ -2,22 +2,22 @@ package io.kvorum.node.runtime.config;
 
 import java.net.InetSocketAddress;
 
-/// A place as flags name it: `host:port`, or a URL of `http` or `https`. `host` carries no
-/// brackets; an empty one stands for every address of this machine.
+/// An address in a flag: `host:port`, or an `http` or `https` URL. `host` has no brackets. An empty
+/// host means all local addresses.
 public record Endpoint(Scheme scheme, String host, int port) {
 
   private static final int MAX_PORT = 65_535;
 
-  /// What stands before the host.
+  /// The URL scheme, if there is one.
   public enum Scheme {
     NONE,
     HTTP,
     HTTPS
   }
 
-  /// Reads one.
+  /// Parses an endpoint.
   ///
-  /// @throws IllegalArgumentException with what is wrong
+  /// @throws IllegalArgumentException if it is malformed
   public static Endpoint parse(String given) {
     String text = given.strip();
     Scheme scheme = Scheme.NONE;
@@ -54,7 +54,7 @@ public record Endpoint(Scheme scheme, String host, int port) {
     throw new IllegalArgumentException("expected a port from 0 to 65535 in " + given);
   }
 
-  /// Host and port as they stand in a URL.
+  /// Returns `host:port` in URL syntax.
   public String authority() {
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
   }

@@ -1,6 +1,6 @@
 package io.kvorum.node.runtime.config;
 
-/// How a member's process ends; whoever starts members decides by the number what to do next.
+/// The exit codes of a member. A supervisor uses them to decide what to do next.
 public enum ExitCode {
   GRACEFUL(0, "stopped on request, after transferring leadership and finishing open calls", ""),
   FATAL(1, "bad configuration, or an error that has no code of its own", ""),
@@ -54,7 +54,7 @@ public enum ExitCode {
     this.remedy = remedy;
   }
 
-  /// What the person who finds the member stopped can do; empty where the message itself says it.
+  /// What the administrator should do; empty if the error message already says it.
   public String remedy() {
     return remedy;
   }

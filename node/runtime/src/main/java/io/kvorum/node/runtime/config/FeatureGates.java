@@ -9,14 +9,14 @@ import java.util.stream.Collectors;
 /// The feature gates etcd knows, and what setting one does here.
 public final class FeatureGates {
 
-  /// Name, etcd's stage, whether the behaviour is on here by default, and why that cannot be
-  /// changed: empty if it can.
+  /// A feature gate: its name, its stage in etcd, and its default here. `why` says why it cannot be
+  /// changed, and is empty if it can.
   public record Gate(String name, String stage, boolean on, String why) {}
 
   /// Compares the states of members after a start and after compactions.
   static final Gate COMPACT_HASH_CHECK = new Gate("CompactHashCheck", "ALPHA", true, "");
 
-  /// Compares them before a member that starts serves clients.
+  /// Compares the states before a starting member serves clients.
   static final Gate INITIAL_CORRUPT_CHECK = new Gate("InitialCorruptCheck", "ALPHA", false, "");
 
   private static final List<Gate> ALL =
@@ -43,7 +43,7 @@ public final class FeatureGates {
     return ALL;
   }
 
-  /// Whether a member that compares so does what a gate stands for.
+  /// Whether a gate is on under these comparison settings.
   public static boolean isOn(Gate gate, NodeConfig.Comparisons comparisons) {
     if (gate.equals(COMPACT_HASH_CHECK)) {
       return comparisons.byItself();
@@ -63,9 +63,9 @@ public final class FeatureGates {
         + ".";
   }
 
-  /// The wanted values by gate.
+  /// Parses the requested values by gate name.
   ///
-  /// @throws IllegalArgumentException naming the pair that is wrong
+  /// @throws IllegalArgumentException naming the invalid pair
   static Map<String, Boolean> parse(String text) {
     var wanted = new TreeMap<String, Boolean>();
     for (String pair : ValueType.LIST.parse(text)) {
@@ -86,7 +86,7 @@ public final class FeatureGates {
     return wanted;
   }
 
-  /// One line for each gate that was set to what it is not.
+  /// Returns a message for each attempt to change a fixed gate.
   static List<String> refusals(Map<String, Boolean> wanted) {
     var lines = new ArrayList<String>();
     for (Gate gate : ALL) {

@@ -2,9 +2,9 @@ package io.kvorum.node.runtime.config;
 
 import java.util.Locale;
 
-/// One row of the table of flags: its name, how its text is read, and what the member makes of it.
+/// One row of the flag table: its name, its type, and how it is supported.
 ///
-/// `defaultText` is what stands in `--help`; it is parsed like a given text.
+/// `defaultText` is shown in `--help` and parsed like a given value.
 public record Flag<T>(
     String name,
     FlagGroup group,

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The flags of a program beside the member, which takes them from its command line alone.
+/// The flags of a program other than the member. It reads them only from the command line.
 ///
 /// @param program the first word of its command line; the second is `start`
 /// @param purpose what it does, in one sentence
@@ -31,7 +31,7 @@ record FlagList(String program, String purpose, List<Flag<?>> flags) {
     return flag;
   }
 
-  /// What a command line behind the program's name asks for.
+  /// What the arguments after the program's name request.
   sealed interface Asked {
     record Help(String text) implements Asked {}
 
@@ -56,7 +56,7 @@ record FlagList(String program, String purpose, List<Flag<?>> flags) {
         : new Asked.Start(ResolvedFlags.gather(line.given(), this::named));
   }
 
-  /// Where the first word stands that is neither a flag nor the value of one.
+  /// Returns the index of the first argument that is neither a flag nor a flag's value.
   private int commandIn(List<String> arguments) {
     int at = 0;
     while (at < arguments.size() && arguments.get(at).startsWith("-")) {

@@ -1,6 +1,6 @@
 package io.kvorum.node.runtime.config;
 
-/// What the member makes of a flag that etcd knows. None is ever silently ignored.
+/// How the member supports one of etcd's flags. No flag is ignored silently.
 public sealed interface FlagSupport {
 
   /// The flag does what its help says.
@@ -9,7 +9,7 @@ public sealed interface FlagSupport {
   /// The flag is read and changes nothing; setting it logs one line with the reason.
   record NoEffect(String why) implements FlagSupport {}
 
-  /// The default is accepted; any other value refuses to start, with the reason and the way out.
+  /// Only the default is accepted. Any other value fails the start, with the reason and a remedy.
   record Refused(String why) implements FlagSupport {}
 
   /// An old name: the value goes to the flag that replaced it, with a warning.

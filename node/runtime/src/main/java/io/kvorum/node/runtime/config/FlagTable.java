@@ -22,7 +22,7 @@ public final class FlagTable {
     return BY_NAME.get(name);
   }
 
-  /// Whether a flag stands for true when no value follows it; an old name is what its new one is.
+  /// Whether a flag is boolean. A renamed flag has the type of its replacement.
   static boolean isSwitch(Flag<?> flag) {
     return flag.standing() instanceof FlagSupport.Renamed(String to)
         ? named(to).isSwitch()

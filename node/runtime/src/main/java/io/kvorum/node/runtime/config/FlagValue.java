@@ -1,9 +1,9 @@
 package io.kvorum.node.runtime.config;
 
-/// A text that somebody gave for a flag, and where.
+/// The text given for a flag, and its source.
 record FlagValue(String text, Source source) {
 
-  /// Where a text came from; names it for messages.
+  /// Where a value came from, for messages.
   sealed interface Source {
 
     record CommandLine() implements Source {}
@@ -13,7 +13,7 @@ record FlagValue(String text, Source source) {
     record File(String path) implements Source {}
   }
 
-  /// How a message names the flag, so that the reader finds what to change.
+  /// Names the flag as it appears in its source, so that the user finds what to change.
   String subject(Flag<?> flag) {
     return switch (source) {
       case Source.CommandLine() -> "--" + flag.name();

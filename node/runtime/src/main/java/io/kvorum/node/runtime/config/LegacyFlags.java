@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Old names: flags that etcd itself accepts and ignores, and `experimental-` names of flags and
-/// feature gates that have moved on.
+/// Legacy flags: those that etcd accepts and ignores, and the `experimental-` names of flags and
+/// feature gates that have graduated.
 final class LegacyFlags {
 
   static final Flag<Boolean> DEBUG =

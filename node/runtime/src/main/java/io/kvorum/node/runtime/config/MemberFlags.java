@@ -14,7 +14,7 @@ import static io.kvorum.node.runtime.config.ValueType.whole;
 import java.time.Duration;
 import java.util.List;
 
-/// The flags of the member itself: where it stores, where it listens, how much it takes.
+/// The member's basic flags: directories, listen addresses and limits.
 final class MemberFlags {
 
   private static final long MAX_MILLIS = 3_600_000;

@@ -16,7 +16,7 @@ import static io.kvorum.node.runtime.config.ValueType.whole;
 import java.time.Duration;
 import java.util.List;
 
-/// The flags about what a member tells of itself: metrics, logs, traces.
+/// The flags for metrics, logging and tracing.
 final class MonitoringFlags {
 
   private static final String NO_TRACING = "this release sends no traces";

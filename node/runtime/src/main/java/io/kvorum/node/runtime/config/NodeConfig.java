@@ -5,25 +5,25 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// The whole configuration of one process, validated.
+/// The validated configuration of one process.
 ///
 /// @param name the member's name
-/// @param dataDirectory where everything stands that the member keeps
-/// @param logDirectory where the log stands; inside the data directory unless set
-/// @param listen where it listens
-/// @param cluster which cluster it belongs to
-/// @param calls what a client may do on a connection
-/// @param clientTls keys and authorities towards clients
-/// @param peerTls keys and authorities towards peers
-/// @param logging what is logged, how and where
+/// @param dataDirectory the root of the member's files
+/// @param logDirectory the write-ahead log's directory; inside the data directory by default
+/// @param listen the listen addresses
+/// @param cluster the cluster to form or join
+/// @param calls the limits of a client connection
+/// @param clientTls the TLS settings for clients
+/// @param peerTls the TLS settings for peers
+/// @param logging the log level, format and outputs
 /// @param extensiveMetrics whether every gRPC method has a latency histogram
-/// @param http who may ask over HTTP, and for what
+/// @param http the allowed HTTP hosts, origins and APIs
 /// @param slowApply how long applying a batch may take before it is logged
-/// @param timing the member's clock
-/// @param limits the bounds of requests and membership
-/// @param comparisons when the member compares its state with the others'
-/// @param auth how users are known
-/// @param proxy how it forwards for a cluster that it is no member of
+/// @param timing the tick and timeouts
+/// @param limits the limits of requests and membership
+/// @param comparisons when the member compares its state with the other members'
+/// @param auth the authentication settings
+/// @param proxy the v2 proxy settings
 public record NodeConfig(
     String name,
     Path dataDirectory,
@@ -45,9 +45,9 @@ public record NodeConfig(
 
   /// Where the process listens.
   ///
-  /// @param clientUrls gRPC, and HTTP too while `clientHttpUrls` is empty
-  /// @param clientHttpUrls HTTP alone
-  /// @param metricsUrls health and metrics alone
+  /// @param clientUrls gRPC, and also HTTP if `clientHttpUrls` is empty
+  /// @param clientHttpUrls HTTP only
+  /// @param metricsUrls health and metrics only
   public record Listen(
       List<Url> peerUrls,
       List<Url> clientUrls,
@@ -65,10 +65,10 @@ public record NodeConfig(
   /// Which cluster the member forms or joins.
   ///
   /// @param initialMembers the text of `--initial-cluster`; read only while there is no data
-  /// @param discovery where the members of a new cluster find each other, if they are not listed
-  /// @param joining whether the cluster exists already
+  /// @param discovery how the members of a new cluster find each other, if they are not listed
+  /// @param joining whether the cluster already exists
   /// @param expectedClusterId 0 means any
-  /// @param alone whether a member with data goes on as the only one
+  /// @param alone whether a member with data continues as the only one (`--force-new-cluster`)
   public record Cluster(
       List<Url> advertisePeerUrls,
       List<Url> advertiseClientUrls,
@@ -84,15 +84,15 @@ public record NodeConfig(
     }
   }
 
-  /// What a client may do on a connection. A zero interval or timeout turns its ping off.
+  /// The limits of a client connection. A zero interval or timeout disables pings.
   public record Calls(
       int maxConcurrent, Duration pingMinTime, Duration pingInterval, Duration pingTimeout) {}
 
-  /// Who may ask over HTTP, and for what.
+  /// The allowed HTTP hosts, origins and APIs.
   ///
-  /// @param hosts names that plaintext requests may ask for; empty means all
-  /// @param origins of web pages whose scripts may read answers
-  /// @param gateway whether the API is served as JSON
+  /// @param hosts the host names allowed in plaintext requests; empty means all
+  /// @param origins the origins allowed by CORS
+  /// @param gateway whether the JSON gateway is enabled
   public record Http(List<String> hosts, List<String> origins, boolean gateway, boolean v2) {
     public Http {
       hosts = List.copyOf(hosts);
@@ -103,10 +103,10 @@ public record NodeConfig(
   /// Ticks and timeouts.
   ///
   /// @param tickMillis one tick, which is also the heartbeat interval
-  /// @param electionTicks shortest election timeout
-  /// @param hastensFirstElection whether a member that has just started waits less for a leader
+  /// @param electionTicks the shortest election timeout
+  /// @param hastensFirstElection whether the first election timeout after a start is shortened
   /// @param requestTimeoutMillis how long a request may wait
-  /// @param watchProgressInterval how often an idle watcher with progress_notify hears a revision
+  /// @param watchProgressInterval the interval of progress notifications to idle watchers
   public record Timing(
       int tickMillis,
       int electionTicks,
@@ -114,16 +114,16 @@ public record NodeConfig(
       long requestTimeoutMillis,
       Duration watchProgressInterval) {}
 
-  /// Bounds a client can run into.
+  /// The limits that affect clients.
   ///
-  /// @param quotaBytes the configured quota; 0 the default, negative none
-  /// @param maxRequestBytes longest command
-  /// @param maxTxnOperations most operations of one transaction
-  /// @param maxLearners most learners in the cluster
-  /// @param strictReconfiguration refuse membership changes that endanger the quorum
+  /// @param quotaBytes the storage quota; 0 for the default, negative for none
+  /// @param maxRequestBytes the maximum size of a command
+  /// @param maxTxnOperations the maximum number of operations in a transaction
+  /// @param maxLearners the maximum number of learners
+  /// @param strictReconfiguration whether to reject membership changes that endanger the quorum
   /// @param catchUpEntries entries kept in the log for slow followers
-  /// @param retention how much history stays without anybody asking for a compaction
-  /// @param maxFeatureLevel the highest feature level that this member agrees to; 0: any it knows
+  /// @param retention how much history auto compaction keeps
+  /// @param maxFeatureLevel the highest feature level that this member offers; 0 for no limit
   public record Limits(
       long quotaBytes,
       int maxRequestBytes,
@@ -134,20 +134,20 @@ public record NodeConfig(
       Retention retention,
       int maxFeatureLevel) {}
 
-  /// When a member compares its state with those of the others.
+  /// When a member compares its state with the other members'.
   ///
-  /// @param beforeServing whether a start does so before clients are served
-  /// @param byItself whether starts and compactions do so as time allows
-  /// @param interval how often it is done whatever it takes; 0: never
+  /// @param beforeServing whether to compare at start, before serving clients
+  /// @param byItself whether to compare after starts and compactions, if that is cheap
+  /// @param interval a fixed interval, regardless of cost; 0 for none
   public record Comparisons(boolean beforeServing, boolean byItself, Duration interval) {}
 
-  /// Log lines: from which level on, in which form, to which outputs.
+  /// The log level, format and outputs.
   public record Logging(Level level, boolean console, List<String> outputs) {
     public Logging {
       outputs = List.copyOf(outputs);
     }
 
-    /// Levels of etcd's logger; the fatal ones are one.
+    /// etcd's log levels, with its fatal levels merged into one.
     public enum Level {
       DEBUG,
       INFO,

@@ -10,13 +10,13 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// Reads a command line and an environment into what shall be done: run, or print and exit.
+/// Turns the command line and environment into a request: run a member, or print and exit.
 public final class NodeConfigReader {
 
   private static final long MAX_ELECTION_MILLIS = 50_000;
   private static final int HEARTBEATS_PER_ELECTION = 5;
 
-  /// How long a request may wait, beside two election timeouts; the same as in etcd.
+  /// The request timeout is this plus two election timeouts, as in etcd.
   private static final long REQUEST_MILLIS = 5_000;
 
   private final ResolvedFlags settings;
@@ -41,16 +41,16 @@ public final class NodeConfigReader {
     record Print(String text) implements Request {}
   }
 
-  /// The address of the default route, asked for only when it is needed.
+  /// Looks up the address of the default route, only when it is needed.
   @FunctionalInterface
   public interface LocalHost {
     /// The address as text, or empty when there is no default route.
     String address();
   }
 
-  /// Reads what to do.
+  /// Reads the request.
   ///
-  /// @throws StartFailure with one line that names what is wrong and what would be right
+  /// @throws StartFailure with a one-line message that names the error and the fix
   public static Request read(
       List<String> arguments, Map<String, String> environment, LocalHost localHost) {
     CommandLine line = CommandLine.parse(arguments);
@@ -135,8 +135,8 @@ public final class NodeConfigReader {
         settings.value(MemberFlags.SOCKET_REUSE_PORT));
   }
 
-  /// A name could resolve to another machine's address tomorrow, so listeners take none but
-  /// localhost.
+  /// Returns listen URLs, which must use an IP address or localhost. Another name could later
+  /// resolve to a different machine.
   private List<Url> bindable(Flag<List<Url>> flag) {
     List<Url> urls = settings.value(flag);
     for (Url url : urls) {
@@ -186,8 +186,8 @@ public final class NodeConfigReader {
         settings.value(StoreFlags.FORCE_NEW_CLUSTER));
   }
 
-  /// The URLs to publish. A member that listens on all addresses and was told nothing publishes the
-  /// address of its default route: others cannot reach it as localhost.
+  /// Returns the URLs to advertise. If the flag is unset and the member listens on 0.0.0.0, it
+  /// advertises the address of its default route, because others cannot reach it as localhost.
   private List<Url> advertised(Flag<List<Url>> flag, Flag<List<Url>> listenFlag) {
     List<Url> urls = settings.value(flag);
     for (Url url : urls) {
@@ -262,7 +262,7 @@ public final class NodeConfigReader {
         List.of(MemberFlags.LISTEN_PEER_URLS));
   }
 
-  /// Files that are named win over the wish for a pair of its own, as in etcd.
+  /// Explicit certificate files take precedence over auto TLS, as in etcd.
   private int selfSignedYears(Flag<Boolean> wanted, Flag<String> certificate) {
     boolean own = settings.value(wanted) && settings.value(certificate).isEmpty();
     return own ? Math.toIntExact(settings.value(SecurityFlags.SELF_SIGNED_CERT_VALIDITY)) : 0;

@@ -4,33 +4,33 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// What a gRPC proxy or a TCP gateway is told when it starts.
+/// The configuration of a gRPC proxy or a TCP gateway.
 public sealed interface ProxyConfig {
 
-  /// Where members are found: in a list, or in the SRV records of a domain.
+  /// Where to find the members: in a list, or in a domain's SRV records.
   ///
-  /// @param domain empty: as listed
-  /// @param suffix behind the usual names of the records, if any
-  /// @param insecure whether also those are taken that DNS lists without TLS
+  /// @param domain if empty, the list is used
+  /// @param suffix appended to the service names, if not empty
+  /// @param insecure whether to accept members that DNS lists without TLS
   record Members(List<Endpoint> listed, String domain, String suffix, boolean insecure) {
     public Members {
       listed = List.copyOf(listed);
     }
   }
 
-  /// A gateway.
+  /// A TCP gateway.
   ///
-  /// @param authorities of members found by DNS; empty: the JVM's
+  /// @param authorities the CA file for members found by DNS; empty for the JVM's trust store
   record Gateway(Endpoint listen, Members members, String authorities, Duration retryDelay)
       implements ProxyConfig {}
 
-  /// A proxy.
+  /// A gRPC proxy.
   ///
-  /// @param advertised where clients reach it; empty: it is not in the member list
+  /// @param advertised its address for clients; if empty, it is not in the member list
   /// @param registration where it registers, if it does
-  /// @param namespace what stands before every key
-  /// @param syncInterval how often the members are asked who they are; zero: never
-  /// @param dataDir where certificates stand that it makes itself
+  /// @param namespace the prefix of every key
+  /// @param syncInterval how often it refreshes the member list; zero for never
+  /// @param dataDir the directory for its self-signed certificate
   record GrpcProxy(
       Endpoint listen,
       List<Url> metrics,
@@ -54,7 +54,7 @@ public sealed interface ProxyConfig {
   /// A key under which proxies register, and how long a registration outlives its proxy.
   record Registration(String prefix, long ttlSeconds) {}
 
-  /// How members are dialled. A zero keep-alive turns its ping off.
+  /// The settings for connections to members. A zero keep-alive disables pings.
   record Dialling(
       DiscoveryConfig.Tls tls,
       int maxAnswerBytes,

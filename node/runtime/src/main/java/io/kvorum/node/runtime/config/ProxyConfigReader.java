@@ -27,7 +27,7 @@ public final class ProxyConfigReader {
     }
   }
 
-  /// Whether a command line is for one of them.
+  /// Whether a command line is for the proxy or the gateway.
   public static boolean concerns(List<String> arguments) {
     return !arguments.isEmpty()
         && (arguments.getFirst().equals(GrpcProxyFlags.LIST_OF_ALL.program())

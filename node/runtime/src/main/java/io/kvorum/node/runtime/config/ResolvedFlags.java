@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/// The values that hold, each from the source that wins, and what there is to say about the rest.
+/// The effective flag values, and notices about those that were overridden or ignored.
 ///
-/// A flag beats its environment variable. With a configuration file everything else is ignored, and
-/// a notice names what was.
+/// A flag overrides its environment variable. A configuration file overrides both, and a notice
+/// lists what was ignored.
 final class ResolvedFlags {
 
   private static final String VERSION_VARIABLE = "ETCD_VERSION";
@@ -27,9 +27,9 @@ final class ResolvedFlags {
     this.table = table;
   }
 
-  /// Those of a program that is told by its command line alone.
+  /// Resolves the flags of a program that reads only its command line.
   ///
-  /// @param table the flags that it has
+  /// @param table the program's flags
   static ResolvedFlags gather(Map<String, FlagValue> commandLine, Function<String, Flag<?>> table) {
     var settings = new ResolvedFlags(table);
     settings.given.putAll(commandLine);
@@ -56,7 +56,7 @@ final class ResolvedFlags {
     return settings;
   }
 
-  /// Whether a feature gate is on: by its own name, by that of its stage, or by default.
+  /// Whether a feature gate is on. Its own setting wins over that of its stage, then the default.
   boolean isOn(FeatureGates.Gate gate) {
     String stage = gate.stage().equals("ALPHA") ? "AllAlpha" : "AllBeta";
     return gates.getOrDefault(gate.name(), gates.getOrDefault(stage, gate.on()));
@@ -72,7 +72,7 @@ final class ResolvedFlags {
     return given.containsKey(flag.name());
   }
 
-  /// How a message names the flag: as the one who set it wrote it.
+  /// Names the flag for a message, in the form that the user set it.
   String subject(Flag<?> flag) {
     FlagValue text = given.get(flag.name());
     return text == null ? "--" + flag.name() : text.subject(flag);

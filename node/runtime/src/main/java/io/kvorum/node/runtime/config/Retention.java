@@ -2,16 +2,15 @@ package io.kvorum.node.runtime.config;
 
 import java.time.Duration;
 
-/// How much of the history stays readable. What is older is compacted by the leader, without being
-/// asked.
+/// How much history stays readable. The leader compacts older revisions automatically.
 public sealed interface Retention {
 
-  /// Nobody compacts but clients.
+  /// Only clients compact.
   record Everything() implements Retention {}
 
-  /// The newest so many revisions.
+  /// Keeps the latest `count` revisions.
   record Revisions(long count) implements Retention {}
 
-  /// What was current within so much time.
+  /// Keeps the revisions that were current within the last `period`.
   record Period(Duration period) implements Retention {}
 }

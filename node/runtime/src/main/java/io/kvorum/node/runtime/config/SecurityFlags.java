@@ -12,7 +12,7 @@ import static io.kvorum.node.runtime.config.ValueType.whole;
 
 import java.util.List;
 
-/// The flags about keys, certificates, and who may call.
+/// The flags for TLS and access control.
 final class SecurityFlags {
 
   static final Flag<String> CERT_FILE =

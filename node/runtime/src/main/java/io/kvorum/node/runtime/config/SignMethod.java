@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// The ways to sign a JSON web token, by the names of RFC 7518 and 8037.
+/// The signing algorithms of JSON web tokens, named as in RFC 7518 and 8037.
 public enum SignMethod {
   RS256(Family.RSA, 256),
   RS384(Family.RSA, 384),
@@ -20,7 +20,7 @@ public enum SignMethod {
   HS512(Family.HMAC, 512),
   EdDSA(Family.EDDSA, 512);
 
-  /// What kind of key signs.
+  /// The type of the signing key.
   public enum Family {
     RSA,
     RSA_PSS,

@@ -4,17 +4,17 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 
-/// What may have been meant by a name that nobody knows. etcd ignores such names in files and in
-/// the environment, so most are only warned of; one that was to guard the member ends the start:
-/// without it a door would stand open.
+/// The likely intended spelling of an unknown name. etcd ignores unknown names in files and in the
+/// environment, so most only cause a warning. A misspelled security setting fails the start,
+/// because the member would run unprotected.
 ///
-/// @param meant a known name that is close, and its flag; empty if there is none
+/// @param meant the closest known name and its flag; empty if there is none
 record SpellingSuggestions(String name, Optional<Map.Entry<String, String>> meant) {
 
-  /// One letter in so many may be wrong.
+  /// One typo is tolerated per this many letters.
   private static final int LETTERS_PER_MISTAKE = 4;
 
-  /// @param known names, and the flag of each
+  /// @param known maps the known names to their flags
   static SpellingSuggestions of(String name, Map<String, String> known) {
     return new SpellingSuggestions(
         name,
@@ -27,7 +27,7 @@ record SpellingSuggestions(String name, Optional<Map.Entry<String, String>> mean
                     .thenComparing(Map.Entry.comparingByKey())));
   }
 
-  /// Whether TLS or authentication may have been meant.
+  /// Whether the intended name is a security setting.
   boolean wasToGuard() {
     return meant.map(Map.Entry::getValue).filter(SpellingSuggestions::guards).isPresent();
   }
@@ -37,12 +37,12 @@ record SpellingSuggestions(String name, Optional<Map.Entry<String, String>> mean
     return known.endsWith("-security") || (flag != null && flag.group() == FlagGroup.SECURITY);
   }
 
-  /// For the end of a message.
+  /// Returns a "did you mean" suffix for a message, or the empty string.
   String suggestion() {
     return meant.map(known -> "; did you mean " + known.getKey() + "?").orElse("");
   }
 
-  /// How many letters must be put in, taken out or changed to make one of the other.
+  /// Returns the Levenshtein distance.
   private static int mistakes(String one, String other) {
     var row = new int[other.length() + 1];
     for (int j = 0; j <= other.length(); j++) {

@@ -3,8 +3,7 @@ package io.kvorum.node.runtime.config;
 import java.io.IOException;
 import java.net.BindException;
 
-/// A reason not to start, or not to go on, in one line for the person who reads the log, with the
-/// code the process ends with.
+/// A fatal error, with a one-line message for the log and an exit code.
 public final class StartFailure extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
@@ -21,7 +20,7 @@ public final class StartFailure extends RuntimeException {
     this.exitCode = exitCode;
   }
 
-  /// Bad configuration: one line with the name, the value, and what would be right.
+  /// A configuration error. The message should give the name, the value and the fix.
   public static StartFailure configuration(String message) {
     return new StartFailure(ExitCode.FATAL, message);
   }
@@ -30,7 +29,7 @@ public final class StartFailure extends RuntimeException {
   public static StartFailure cannotListen(String where, IOException failure) {
     Throwable cause = failure.getCause() == null ? failure : failure.getCause();
     String why = String.valueOf(cause.getMessage());
-    // Netty tells the same by an exception and in words of its own.
+    // Netty's native transport has its own exception type, so also match the text.
     String remedy =
         cause instanceof BindException || why.contains("in use") || why.contains("assign requested")
             ? "; the address must belong to this machine and the port must be free: stop"

@@ -13,7 +13,7 @@ import static io.kvorum.node.runtime.config.ValueType.whole;
 import java.time.Duration;
 import java.util.List;
 
-/// The flags that tune the store, and those of etcd that a member rightly refuses.
+/// The flags that tune the store, and etcd flags that a member rejects.
 final class StoreFlags {
 
   private static final String OWN_COMPACTION = "compaction adapts its pace to the load";

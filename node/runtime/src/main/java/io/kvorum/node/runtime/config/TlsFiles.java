@@ -2,15 +2,15 @@ package io.kvorum.node.runtime.config;
 
 import java.util.List;
 
-/// The files and rules of TLS on one plane; empty texts are files that were not named.
+/// The TLS files and rules for clients or for peers. An empty path means that the file is not set.
 ///
-/// @param certificate shown by listeners
-/// @param dialCertificate shown when dialling; the listeners' one when empty
-/// @param requireClientCertificate whether those who connect must show one
-/// @param revocations certificates that are not accepted any more
-/// @param cipherSuites empty: those of the JVM
-/// @param maxVersion empty: the highest there is
-/// @param selfSignedYears how long a pair is valid that the member makes itself; 0: it makes none
+/// @param certificate presented by listeners
+/// @param dialCertificate presented when dialling; if empty, `certificate` is used
+/// @param requireClientCertificate whether clients must present a certificate
+/// @param revocations the certificate revocation list
+/// @param cipherSuites empty for the JVM's defaults
+/// @param maxVersion empty for the highest supported
+/// @param selfSignedYears the validity of a self-signed certificate; 0 disables auto TLS
 public record TlsFiles(
     String certificate,
     String key,
@@ -32,12 +32,12 @@ public record TlsFiles(
     cipherSuites = List.copyOf(cipherSuites);
   }
 
-  /// Whether the member makes its pair itself.
+  /// Whether the member generates a self-signed certificate.
   public boolean isSelfSigned() {
     return selfSignedYears > 0;
   }
 
-  /// The same with a pair to listen and to dial with.
+  /// Returns a copy with this certificate and key.
   public TlsFiles withPair(String newCertificate, String newKey) {
     return new TlsFiles(
         newCertificate,
@@ -55,14 +55,14 @@ public record TlsFiles(
         selfSignedYears);
   }
 
-  /// Whether there is a key to listen with.
+  /// Whether there is a certificate and key for listeners.
   public boolean canListen() {
     return !certificate.isEmpty() && !key.isEmpty();
   }
 
-  /// Refuses versions and suites that exclude each other.
+  /// Rejects contradictory TLS versions and cipher suites.
   ///
-  /// @param suitesFlag by which the suites are chosen
+  /// @param suitesFlag the flag that sets the cipher suites
   void requireSense(String suitesFlag) {
     if (maxVersion.equals("TLS1.2") && minVersion.equals("TLS1.3")) {
       throw StartFailure.configuration(

@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// The kind of tokens, as `--auth-token` writes it: `simple`, or
+/// The token type, as in `--auth-token`: `simple`, or
 /// `jwt,pub-key=FILE,priv-key=FILE,sign-method=METHOD,ttl=DURATION`.
 public sealed interface TokenSpec {
 
   record Simple() implements TokenSpec {}
 
-  /// An empty file name is no file.
+  /// An empty file name means that the key is not set.
   record Jwt(String publicKeyFile, String privateKeyFile, SignMethod method, Duration ttl)
       implements TokenSpec {}
 

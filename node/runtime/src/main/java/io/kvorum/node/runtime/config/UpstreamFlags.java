@@ -9,8 +9,7 @@ import static io.kvorum.node.runtime.config.ValueType.TEXT;
 
 import java.util.List;
 
-/// The flags by which the gRPC proxy and the TCP gateway are told where they listen and where the
-/// members are.
+/// The flags that the gRPC proxy and the TCP gateway share: the listen address and the members.
 final class UpstreamFlags {
 
   static final Flag<String> LISTEN_ADDR =

@@ -5,17 +5,17 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
 
-/// The URL of a listener or of a member: scheme, host and port, and nothing behind them; or that of
-/// a unix socket, whose `host` is its file.
+/// The URL of a listener or member: only scheme, host and port. For a unix socket, `host` is the
+/// path.
 ///
-/// `host` carries no brackets. Ids are hashes over the text, so the text is kept as it was given.
+/// `host` has no brackets. Ids are hashes of the text, so the text is kept as given.
 public record Url(String text, String scheme, String host, int port) implements Comparable<Url> {
 
   private static final int MAX_PORT = 65_535;
 
-  /// Parses the URL of a member, which others reach over a network.
+  /// Parses a peer URL, which cannot be a unix socket.
   ///
-  /// @throws IllegalArgumentException with what is wrong, in etcd's words where it has some
+  /// @throws IllegalArgumentException if it is invalid, with etcd's message where there is one
   public static Url parse(String given) {
     Url url = parseAny(given);
     if (url.isUnix()) {
@@ -63,12 +63,12 @@ public record Url(String text, String scheme, String host, int port) implements 
     return new Url(text, scheme, host, port(authority.substring(portColon + 1), text));
   }
 
-  /// Parses a comma-separated list; the order does not matter to etcd, which sorts it.
+  /// Parses a comma-separated list and sorts it, as etcd does.
   public static List<Url> parseList(String given) {
     return parseList(given, Url::parse);
   }
 
-  /// As `parseList`, for clients: they are served on unix sockets, too.
+  /// Like `parseList`, for client URLs, which may also be unix sockets.
   public static List<Url> parseClientList(String given) {
     return parseList(given, Url::parseAny);
   }
@@ -82,7 +82,7 @@ public record Url(String text, String scheme, String host, int port) implements 
     return List.copyOf(urls);
   }
 
-  /// The texts joined as a flag takes them.
+  /// Joins the URLs with commas, as in a flag.
   public static String join(List<Url> urls) {
     return String.join(",", urls.stream().map(Url::text).toList());
   }
@@ -143,7 +143,7 @@ public record Url(String text, String scheme, String host, int port) implements 
         return port;
       }
     } catch (NumberFormatException _) {
-      // Said below, with the URL.
+      // Reported below, with the URL.
     }
     throw new IllegalArgumentException("URL port must be a number from 0 to 65535: " + text);
   }

@@ -2,13 +2,13 @@ package io.kvorum.node.runtime.config;
 
 import java.time.Duration;
 
-/// How a process forwards HTTP to the members of a cluster that it is no member of.
+/// The settings of the v2 proxy, which forwards HTTP requests to a cluster's members.
 ///
-/// @param fallback whether one that discovery has no room for becomes such a process
-/// @param failureWait how long a member that failed is not asked
-/// @param refreshInterval how often the members are asked who they are
-/// @param dialTimeout for a connection to a member
-/// @param readTimeout for the head of a member's answer; zero: none
+/// @param fallback whether a node becomes a proxy if discovery finds the cluster full
+/// @param failureWait how long a failed member is skipped
+/// @param refreshInterval how often the member list is refreshed
+/// @param dialTimeout the timeout for connecting to a member
+/// @param readTimeout the timeout for a member's response headers; zero for none
 public record V2ProxyConfig(
     Mode mode,
     boolean fallback,
@@ -17,7 +17,7 @@ public record V2ProxyConfig(
     Duration dialTimeout,
     Duration readTimeout) {
 
-  /// What is forwarded.
+  /// Which requests are forwarded.
   public enum Mode {
     OFF,
     READONLY,

@@ -8,19 +8,19 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/// Turns the text of a flag into its value. What `parse` throws says what would be right.
+/// Parses a flag's text into its value.
 @FunctionalInterface
 interface ValueType<T> {
 
-  /// The value of a text.
+  /// Parses a text.
   ///
-  /// @throws IllegalArgumentException whose message tells what is wrong or what is expected
+  /// @throws IllegalArgumentException whose message says what is wrong or what is expected
   T parse(String text);
 
   /// Any text.
   ValueType<String> TEXT = text -> text;
 
-  /// Go's truth values.
+  /// A boolean, in Go's syntax.
   ValueType<Boolean> SWITCH =
       text ->
           switch (text) {
@@ -46,8 +46,7 @@ interface ValueType<T> {
   ValueType<List<Url>> OPTIONAL_URLS =
       text -> text.isBlank() ? List.of() : Url.parseClientList(text);
 
-  /// A cluster id as `member list` and the logs print it, or empty for none. An http or https URL,
-  /// or nothing.
+  /// An http or https URL, or empty for none.
   ValueType<Optional<URI>> OPTIONAL_HTTP_URL =
       text -> text.isBlank() ? Optional.empty() : Optional.of(httpUrl(text));
 
@@ -59,11 +58,12 @@ interface ValueType<T> {
         return url;
       }
     } catch (URISyntaxException _) {
-      // Said below.
+      // Reported below.
     }
     throw new IllegalArgumentException("expected a URL as in http://host:port/path");
   }
 
+  /// A cluster id as `member list` and the logs print it, or empty for none.
   ValueType<Long> OPTIONAL_ID =
       text -> {
         try {
@@ -81,7 +81,7 @@ interface ValueType<T> {
           return value;
         }
       } catch (NumberFormatException _) {
-        // Said below, with the range.
+        // Reported below, with the range.
       }
       throw new IllegalArgumentException(
           "expected a whole number "
@@ -99,7 +99,7 @@ interface ValueType<T> {
           return value;
         }
       } catch (IllegalArgumentException _) {
-        // Said below, with an example.
+        // Reported below, with an example.
       }
       throw new IllegalArgumentException(
           "expected a duration such as 500ms, 5s or 1h30m"

@@ -13,7 +13,7 @@ public final class Version {
   /// `/version` to decide what they may use.
   public static final String ETCD_API = "3.6.14";
 
-  /// The same as the cluster version is written: major and minor, patch zero.
+  /// That release as a cluster version: major and minor, with patch zero.
   public static final String ETCD_CLUSTER = "3.6.0";
 
   private Version() {}
@@ -45,7 +45,7 @@ public final class Version {
         .formatted(ETCD_API, product(), Runtime.version(), platform(), product());
   }
 
-  /// The Java version and platform in Go's way of writing them, such as `linux/amd64`.
+  /// The operating system and architecture in Go's notation, such as `linux/amd64`.
   public static String platform() {
     String os = System.getProperty("os.name").toLowerCase(Locale.ROOT);
     String arch =

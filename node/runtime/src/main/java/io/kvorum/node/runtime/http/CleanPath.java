@@ -12,7 +12,7 @@ public final class CleanPath {
 
   private CleanPath() {}
 
-  /// The path without empty parts and without "." and "..", with a slash at its end if it had one.
+  /// Returns the path without empty, "." and ".." segments. A trailing slash is kept.
   public static String of(HttpCall call) {
     Deque<String> parts = new ArrayDeque<>();
     for (String part : call.path().split("/", -1)) {
@@ -26,7 +26,7 @@ public final class CleanPath {
     return call.path().endsWith("/") && !clean.equals("/") ? clean + "/" : clean;
   }
 
-  /// Sends a client there. Readers are shown the way, too.
+  /// Returns a redirect to the path. For GET and HEAD it includes an HTML link.
   public static HttpAnswer sendTo(String path, HttpCall call) {
     String location;
     try {

@@ -7,8 +7,8 @@ import java.util.Map;
 
 /// One HTTP response.
 ///
-/// @param contentType empty when there is nothing that has a type
-/// @param headers besides type and length, in their order
+/// @param contentType empty for none
+/// @param headers the headers other than content type and length, in order
 public record HttpAnswer(
     int status, String contentType, ByteString body, List<Map.Entry<String, String>> headers) {
 
@@ -35,12 +35,12 @@ public record HttpAnswer(
     return of(200, contentType, body);
   }
 
-  /// A plain text that a browser must take for nothing else.
+  /// A plain-text response that forbids MIME sniffing.
   public static HttpAnswer text(int status, String body) {
     return new HttpAnswer(status, TEXT, ByteString.copyFromUtf8(body), List.of(EXACT));
   }
 
-  /// An answer without a body.
+  /// A response without a body.
   public static HttpAnswer empty(int status) {
     return of(status, "", ByteString.EMPTY);
   }

@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
 
 /// One HTTP request without its body.
 ///
-/// @param rawQuery what stands behind the question mark, as it was sent; empty: nothing
-/// @param headers by name in lower case; of a header that comes more than once the first value
+/// @param rawQuery the undecoded query string; empty if there is none
+/// @param headers by lower-case name; a repeated header has its first value
 public record HttpCall(
     String method,
     String path,
@@ -21,19 +21,19 @@ public record HttpCall(
     Map<String, String> headers,
     Client client) {
 
-  /// Who calls.
+  /// The caller.
   ///
-  /// @param address the one the connection came from
-  /// @param secure whether by TLS
-  /// @param commonName in its certificate; empty if there is none
+  /// @param address the remote address
+  /// @param secure whether the connection uses TLS
+  /// @param commonName the common name in its certificate; empty if there is none
   public record Client(SocketAddress address, boolean secure, String commonName) {}
 
-  /// Whom a proxy asks, it names in the target; some send it on as it came.
+  /// Matches an absolute URL as the request target. Some proxies forward that form unchanged.
   private static final Pattern WHOLE_URL = Pattern.compile("(?i)https?://([^/?#]*)(.*)");
 
-  /// The request that has come.
+  /// Parses a request.
   ///
-  /// @param target a path, or a whole URL, whose host then counts
+  /// @param target a path, or an absolute URL whose host overrides the Host header
   /// @throws IllegalArgumentException if it cannot be decoded
   public static HttpCall of(
       String method, String target, Map<String, String> headers, Client client) {
@@ -48,8 +48,8 @@ public record HttpCall(
         method, decoder.path(), decoder.rawQuery(), decoder.parameters(), headers, client);
   }
 
-  /// The call that this one's WebSocket carries: a POST, whose body comes in messages. Browsers
-  /// cannot set headers there and name their token as a protocol, `Bearer, <token>`.
+  /// Returns the POST that this request's WebSocket carries; the messages are its body. Browsers
+  /// cannot set headers on a WebSocket, so they send the token as the protocol `Bearer, <token>`.
   public HttpCall bySocket() {
     var others = new HashMap<>(headers);
     String protocol = header("sec-websocket-protocol");

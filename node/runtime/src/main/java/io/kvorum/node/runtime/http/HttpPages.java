@@ -5,21 +5,21 @@ import org.jspecify.annotations.Nullable;
 
 /// Answers HTTP requests. It is called on an event loop and must not block.
 public interface HttpPages {
-  /// Answers a request whose body nobody wants.
+  /// Answers a request whose body is not needed.
   CompletableFuture<HttpAnswer> answer(HttpCall call);
 
-  /// Who takes the body of this request and answers it; null: nobody, and [#answer] has the answer.
+  /// Returns the factory of a handler that reads this request's body, or null to use [#answer].
   default @Nullable HandlerFactory handlerFactory(HttpCall call) {
     return null;
   }
 
-  /// Who takes what comes by the WebSocket that this request asks for; null: nobody does, and it is
-  /// a request like others.
+  /// Returns the factory of a handler for a WebSocket upgrade, or null to treat it as a normal
+  /// request.
   default @Nullable HandlerFactory socketHandlerFactory(HttpCall call) {
     return null;
   }
 
-  /// Begins to take the body of a request.
+  /// Creates the handler for a request's body.
   @FunctionalInterface
   interface HandlerFactory {
     HttpRequestHandler open(HttpReply reply);

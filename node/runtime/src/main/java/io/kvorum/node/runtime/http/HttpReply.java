@@ -7,25 +7,25 @@ import io.netty.util.concurrent.EventExecutor;
 public interface HttpReply {
   EventExecutor loop();
 
-  /// Asks for the next piece of the body, or its end. Nothing is read from the client before.
+  /// Requests the next chunk of the body, or its end. Nothing is read until this is called.
   void readMore();
 
-  /// How long the rest of the body may take from now on; 0 means for ever.
+  /// Sets the timeout for the rest of the body; 0 means none.
   void bodyWithin(long millis);
 
-  /// Answers at once and whole. The rest of the body, if any, is read away or cut off.
+  /// Sends a complete response. Any remaining request body is discarded.
   void answer(HttpAnswer answer);
 
-  /// Begins an answer whose body comes in pieces: status and headers leave at once, the body of
-  /// `head` does not count.
+  /// Starts a streamed response. It sends the status and headers at once and ignores the body of
+  /// `head`.
   void begin(HttpAnswer head);
 
-  /// Writes a piece and tells when it has left.
+  /// Writes a chunk, and runs `written` when the write completes.
   void write(ByteString piece, Runnable written);
 
-  /// Ends the answer that was begun.
+  /// Ends the streamed response.
   void end();
 
-  /// Breaks off the answer that was begun: the client sees that it is not whole.
+  /// Aborts the streamed response, so that the client sees that it is incomplete.
   void breakOff();
 }

@@ -3,15 +3,15 @@ package io.kvorum.node.runtime.http;
 /// Receives the body of one request, on the connection's event loop. Each piece arrives only after
 /// [HttpReply#readMore] has asked for it.
 public interface HttpRequestHandler {
-  /// A piece of the body.
+  /// Receives a chunk of the body.
   void piece(byte[] bytes);
 
-  /// The body is whole.
+  /// The body is complete.
   void bodyEnded();
 
-  /// The client is gone, or the connection ends: nothing can be written any more.
+  /// The connection or stream is closed. Nothing more can be written.
   void gone();
 
-  /// The server stops: what would go on for long ends now.
+  /// The server is stopping. A long-running request must end now.
   void drain();
 }

@@ -22,7 +22,7 @@ public final class UploadMemory {
     this.capacity = capacity;
   }
 
-  /// Takes room, now or later; `granted` runs when it is there, on any thread.
+  /// Reserves memory, now or later. `granted` then runs, on any thread.
   public void take(long bytes, Runnable granted) {
     Invariant.check(bytes <= capacity, "a body of %d bytes fits into %d", bytes, capacity);
     synchronized (this) {
@@ -35,7 +35,7 @@ public final class UploadMemory {
     granted.run();
   }
 
-  /// Gives room back.
+  /// Releases memory.
   public void give(long bytes) {
     List<Runnable> granted = new ArrayList<>();
     synchronized (this) {
@@ -50,9 +50,9 @@ public final class UploadMemory {
     granted.forEach(Runnable::run);
   }
 
-  /// Leaves the line.
+  /// Cancels a waiting reservation.
   ///
-  /// @return false if the room has been granted, and must be given back
+  /// @return false if the memory was already granted, and must be released
   public synchronized boolean leave(Runnable granted) {
     for (Iterator<Waiting> waiting = line.iterator(); waiting.hasNext(); ) {
       if (waiting.next().granted().equals(granted)) {

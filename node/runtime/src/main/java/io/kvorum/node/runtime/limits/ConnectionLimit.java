@@ -12,16 +12,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Counts the connections that some listeners have accepted together, and closes at once what comes
-/// above the limit.
+/// Limits the total connections of a group of listeners. Excess connections are closed at once.
 public final class ConnectionLimit {
 
   private static final Logger LOG = LoggerFactory.getLogger("front");
 
-  /// How often refusals are told, at most.
+  /// The minimum interval between log lines about rejected connections.
   private static final long COMPLAINT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /// What a connection with TLS takes while it is idle.
+  /// The memory of an idle TLS connection.
   private static final long CONNECTION_BYTES = 32 << 10;
 
   private final ConnectionMemory memory;
@@ -30,17 +29,17 @@ public final class ConnectionLimit {
   private final AtomicInteger open = new AtomicInteger();
   private final AtomicLong complainedNanos = new AtomicLong(System.nanoTime() - COMPLAINT_NANOS);
 
-  /// @param whose connections these are
-  /// @param files how many of them the limit of open files allows
+  /// @param whose the kind of callers, for the log
+  /// @param files how many connections the open-file limit allows
   public ConnectionLimit(String whose, int files, ConnectionMemory memory) {
     this.whose = whose;
     this.most = (int) Math.min(files, Runtime.getRuntime().maxMemory() / CONNECTION_BYTES);
     this.memory = memory;
   }
 
-  /// Makes listeners whose connections count.
+  /// Returns a factory of listeners whose connections count against the limit.
   ///
-  /// @param spare connections that they accept beyond the limit
+  /// @param spare how many connections they accept beyond the limit
   public ChannelFactory<ServerChannel> listeners(Class<? extends ServerChannel> kind, int spare) {
     var plain = new ReflectiveChannelFactory<>(kind);
     return () -> {

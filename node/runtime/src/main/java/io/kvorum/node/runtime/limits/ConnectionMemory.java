@@ -12,31 +12,31 @@ import java.util.HashMap;
 import java.util.Map;
 import org.slf4j.LoggerFactory;
 
-/// The memory that a member holds for connections: their streams, requests that are unfinished or
-/// unanswered, and answers that were not taken. Each of these is bounded, but a client can have any
-/// number of them. When all together take too much, the connection that holds most is closed.
+/// Tracks the memory held for connections: streams, incomplete or unanswered requests, and unread
+/// responses. Each of these is bounded, but their number is not. If the total exceeds the capacity,
+/// the connection that holds the most is closed.
 public final class ConnectionMemory {
 
   private static final AttributeKey<Account> ACCOUNT =
       AttributeKey.valueOf(ConnectionMemory.class, "account");
 
-  /// Smaller changes are not reported, so that most requests share no counter.
+  /// Smaller changes are not reported, so that most requests avoid the shared lock.
   private static final long STEP_BYTES = 16 << 10;
 
   private final RateLimitedLog log = new RateLimitedLog(LoggerFactory.getLogger("front"));
   private final long capacity;
 
-  /// What connections have reported last. Invariant: their sum is `total`.
+  /// The last report of each connection. Invariant: their sum is `total`.
   private final Map<Account, Long> reports = new HashMap<>();
 
   private long total;
 
-  /// @param capacity bytes of all connections together
+  /// @param capacity the limit for all connections, in bytes
   public ConnectionMemory(long capacity) {
     this.capacity = capacity;
   }
 
-  /// Begins to count for a connection that was just accepted.
+  /// Starts tracking a newly accepted connection.
   public void open(Channel connection) {
     var account = new Account(connection);
     connection.attr(ACCOUNT).set(account);
@@ -46,12 +46,12 @@ public final class ConnectionMemory {
     connection.closeFuture().addListener(_ -> forget(account));
   }
 
-  /// The account of a connection that a [ConnectionLimit] has let in.
+  /// Returns the account of a connection that a [ConnectionLimit] has accepted.
   public static Account of(Channel connection) {
     return connection.attr(ACCOUNT).get();
   }
 
-  /// Whether who can wait with writing should.
+  /// Whether memory is short, so that writers should pause if they can.
   public synchronized boolean isShort() {
     return total > capacity / 2;
   }
@@ -73,13 +73,13 @@ public final class ConnectionMemory {
                   + " the memory limit")
               .formatted(connection.remoteAddress(), largest.getValue() >> 10, capacity >> 20));
       forget(largest.getKey());
-      // Past its handlers, which would wait for its streams to end.
+      // Bypass the handlers, which would wait for the streams to end.
       connection.eventLoop().execute(() -> connection.unsafe().close(connection.voidPromise()));
     }
   }
 
-  /// What one connection holds; used on its event loop. At the end of a pipeline it counts the
-  /// messages that are written.
+  /// The memory held for one connection. Confined to its event loop. As the last handler of a
+  /// pipeline it also counts outgoing messages.
   public final class Account extends ChannelOutboundHandlerAdapter {
 
     private final Channel connection;
@@ -90,7 +90,7 @@ public final class ConnectionMemory {
       this.connection = connection;
     }
 
-    /// Counts so many bytes more, or fewer if they are negative.
+    /// Adds bytes to the account; a negative number releases them.
     public void add(long bytes) {
       held += bytes;
       if (Math.abs(held - reported) >= STEP_BYTES) {
@@ -99,7 +99,7 @@ public final class ConnectionMemory {
       }
     }
 
-    /// Counts bytes until their write has ended.
+    /// Charges bytes until their write completes.
     public void addUntil(ChannelPromise written, long bytes) {
       add(bytes);
       var _ = written.addListener(_ -> add(-bytes));

@@ -2,24 +2,24 @@ package io.kvorum.node.runtime.limits;
 
 import java.util.function.LongSupplier;
 
-/// Has garbage collected before the heap has grown far, and what an unusual hour took given back.
+/// Triggers a garbage collection before the heap grows far, and shrinks the heap after a peak.
 ///
-/// The collector that costs members least, the serial one, lets the heap grow to its largest size
-/// first; it then stands still for long, and holds all of that memory until the process ends. The
-/// launcher, which chooses the collector, says by how much the heap may grow.
+/// The serial collector is the cheapest for members, but it lets the heap grow to its maximum
+/// first. It then pauses for a long time and never returns the memory. The launcher chooses the
+/// collector and sets how much the heap may grow.
 ///
-/// Large answers are alive, however far the heap grows for them, and a collection would have to
-/// move them: it waits until they have gone, unless there is far more garbage.
+/// Large responses are live data that a collection would have to move. So the collection waits
+/// until they are sent, unless there is far more garbage.
 public final class HeapGrowth {
 
-  /// In mebibytes; without it the heap is left to its collector.
+  /// The allowed growth in MiB. If it is unset, the collector alone manages the heap.
   private static final String PROPERTY = "kvorum.heap-growth";
 
-  /// So many times its usual bound the heap may grow while large answers are under way.
+  /// While large responses are in flight, the heap may grow to this multiple of its bound.
   private static final int MAX_STEPS = 8;
 
-  /// Looks after which a heap that has stayed large is collected again: what was alive may be gone.
-  /// The wait doubles each time.
+  /// After this many checks, a heap that has stayed large is collected again, because its data may
+  /// have died. The wait doubles each time.
   private static final int FIRST_WAIT = 60;
 
   private static final int LONGEST_WAIT = 16 * FIRST_WAIT;
@@ -29,7 +29,7 @@ public final class HeapGrowth {
   private final LongSupplier answers;
   private final Runnable collection;
 
-  /// A larger heap is collected, answers aside.
+  /// The heap is collected when it exceeds this size, not counting responses.
   private long bound;
 
   private final long firstBound;
@@ -45,9 +45,9 @@ public final class HeapGrowth {
     firstBound = bound;
   }
 
-  /// Of this process.
+  /// Returns an instance for this process.
   ///
-  /// @param answers bytes of answers under way
+  /// @param answers the bytes of responses in flight
   public static HeapGrowth ofProcess(LongSupplier answers) {
     return new HeapGrowth(
         Long.getLong(PROPERTY, Long.MAX_VALUE >> 26) << 20,
@@ -56,7 +56,7 @@ public final class HeapGrowth {
         System::gc);
   }
 
-  /// Looks at the size; to be called about once a second.
+  /// Checks the heap size. Call it about once a second.
   public void look() {
     long underWay = answers.getAsLong();
     long rest = size.getAsLong() - underWay;
@@ -69,7 +69,7 @@ public final class HeapGrowth {
     }
   }
 
-  /// The more is alive, the longer a collection takes, and the more it shall be worth.
+  /// The bound grows with the live data, because a longer collection must free more to pay off.
   private void setBound() {
     long alive = size.getAsLong() - answers.getAsLong();
     bound = alive + Math.max(step, alive / 2);

@@ -4,24 +4,23 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// How many files this process may have open at once, and for whom they are. A connection is a
-/// file, too, and a log or a store that can't open one more ends the member: so connections are
-/// refused before that.
+/// Divides the process's open-file limit among its users. Connections count as files, and the
+/// member stops if the log or store cannot open one. So connections are rejected before that.
 public record OpenFiles(long allowed) {
 
   private static final String LIMIT = "Max open files";
 
-  /// For libraries, the log, listeners, and connections that the member opens: some 110 at rest.
+  /// Reserved for libraries, the log, listeners and outgoing connections: about 110 when idle.
   private static final int OWN = 200;
 
-  /// The store closes files when it needs others; and members are few, but strangers may call.
+  /// A small share is enough: the store can close and reopen files, and there are few peers.
   private static final int MIN_SHARE = 50;
 
   private static final int MAX_SHARE = 1_024;
 
   private static final int MIN_CLIENTS = 10;
 
-  /// Those of this process; where nobody tells, there is no limit.
+  /// Reads this process's limit. If it is unavailable, there is no limit.
   public static OpenFiles ofProcess() {
     try {
       for (String line : Files.readAllLines(Path.of("/proc/self/limits"))) {
@@ -36,12 +35,12 @@ public record OpenFiles(long allowed) {
     return new OpenFiles(Long.MAX_VALUE);
   }
 
-  /// For the store, and as many for the connections that the peer port accepts.
+  /// The files for the store. The peer port may accept the same number of connections.
   public int share() {
     return Math.clamp(allowed / 8, MIN_SHARE, MAX_SHARE);
   }
 
-  /// Connections that the ports for clients accept, all of them together.
+  /// The total connections that the client ports accept.
   public int ofClients() {
     return Math.clamp(allowed - OWN - 2L * share(), MIN_CLIENTS, Integer.MAX_VALUE);
   }

@@ -7,8 +7,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
-/// A line as systemd's journal takes it: one message with fields, of which the text has its length
-/// before it, as it may have several lines.
+/// Encodes a log line in the native protocol of systemd's journal. The message field is
+/// length-prefixed, because it may span several lines.
 final class JournalEncoder extends EncoderBase<ILoggingEvent> {
 
   private static final byte[] NOTHING = {};
@@ -44,7 +44,7 @@ final class JournalEncoder extends EncoderBase<ILoggingEvent> {
         .array();
   }
 
-  /// That of syslog.
+  /// Maps a level to its syslog priority.
   private static int priority(Level level) {
     return switch (level.toInt()) {
       case Level.ERROR_INT -> 3;

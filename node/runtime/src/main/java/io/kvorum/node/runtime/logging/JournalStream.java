@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Arrays;
 
-/// Sends what is written at once as one message. What the journal does not take goes to standard
-/// error: it may be starting anew.
+/// Sends each write as one journal message. If that fails, for example while the journal restarts,
+/// it writes to standard error.
 final class JournalStream extends OutputStream {
 
   private final String socket;

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import org.slf4j.event.KeyValuePair;
 
-/// One event as one line, in the two forms that etcd's logger has.
+/// Encodes each event as one line, in etcd's JSON or console format.
 ///
 /// ```
 /// {"level":"info","ts":"2026-01-02T03:04:05.678901Z","logger":"node","caller":"server/Node.java:162","msg":"…","key":"value"}
@@ -114,7 +114,7 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
         : event.getLevel().toString().toLowerCase(Locale.ROOT);
   }
 
-  /// Where in the sources the line comes from: the last package, the file, and the line in it.
+  /// Returns the source location: the innermost package, the file and the line.
   private static String caller(ILoggingEvent event) {
     StackTraceElement[] calls = event.getCallerData();
     if (calls.length == 0) {
@@ -125,7 +125,7 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
     return folder + calls[0].getFileName() + ":" + calls[0].getLineNumber();
   }
 
-  /// The last package of ours, or the class of others.
+  /// Returns the last segment of a logger's name.
   private static String shortName(String logger) {
     return logger.substring(logger.lastIndexOf('.') + 1);
   }

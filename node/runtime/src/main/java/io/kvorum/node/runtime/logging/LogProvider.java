@@ -9,11 +9,11 @@ import org.slf4j.helpers.BasicMarkerFactory;
 import org.slf4j.spi.MDCAdapter;
 import org.slf4j.spi.SLF4JServiceProvider;
 
-/// Logback as a member's process has it. Logback's own provider is found by a search through all
-/// jars, and searches them for a configuration itself: a noticeable part of a member's start.
+/// Provides Logback to SLF4J directly. Logback's own provider scans all jars, once to be found and
+/// once for a configuration, which noticeably slows a member's start.
 public final class LogProvider implements SLF4JServiceProvider {
 
-  /// How loud SLF4J itself is: by default it tells on standard error that it was given a provider.
+  /// SLF4J's own verbosity. By default it prints a notice when a provider is set explicitly.
   private static final String VERBOSITY_PROPERTY = "slf4j.internal.verbosity";
 
   private static final String API_VERSION = "2.0.99";
@@ -22,7 +22,7 @@ public final class LogProvider implements SLF4JServiceProvider {
   private final BasicMarkerFactory markers = new BasicMarkerFactory();
   private final LogbackMDCAdapter diagnostics = new LogbackMDCAdapter();
 
-  /// Makes this the provider of the process, before the first logger is asked for.
+  /// Selects this provider. Call it before the first logger is created.
   public static void use() {
     System.setProperty(LoggerFactory.PROVIDER_PROPERTY_KEY, LogProvider.class.getName());
     System.setProperty(VERBOSITY_PROPERTY, "WARN");

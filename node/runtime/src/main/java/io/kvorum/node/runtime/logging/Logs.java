@@ -20,19 +20,19 @@ import java.util.logging.LogManager;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
-/// Sets logging up as the flags say. Before that nothing is logged.
+/// Configures logging from the flags. Nothing is logged before that.
 public final class Logs {
 
   private static final List<String> LIBRARIES = List.of("io.grpc", "io.netty");
 
-  /// They warn with a stack trace of what any client can do as often as it likes: go away while it
-  /// is answered, send a message that is too long or compressed in an unknown way.
+  /// These loggers warn with a stack trace about things that any client can repeat at will:
+  /// disconnecting during a response, or sending an oversized or unknown-compressed message.
   private static final List<String> NOISY =
       List.of(
           "io.grpc.netty.NettyServerHandler",
           "io.grpc.netty.NettyServerStream",
           "io.grpc.internal.AbstractServerStream",
-          // Of every look-up that fails. Who dials tells it once.
+          // Logs every failed lookup. The caller already logs it once.
           "io.grpc.internal.ManagedChannelImpl");
 
   private static final String JOURNAL = "systemd/journal";
@@ -40,7 +40,7 @@ public final class Logs {
 
   private Logs() {}
 
-  /// Opens the outputs and lets lines through.
+  /// Opens the outputs and sets the level.
   public static void configure(NodeConfig.Logging logging) {
     var context = (LoggerContext) LoggerFactory.getILoggerFactory();
     Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
@@ -53,8 +53,8 @@ public final class Logs {
     quieten(context, level);
   }
 
-  /// Has the log written to standard error if nobody has said yet where it goes: for what fails
-  /// before the flags are read.
+  /// Logs to standard error if logging is not configured yet, for failures before the flags are
+  /// read.
   public static void openIfClosed() {
     var context = (LoggerContext) LoggerFactory.getILoggerFactory();
     if (!context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).iteratorForAppenders().hasNext()) {
@@ -62,15 +62,14 @@ public final class Logs {
     }
   }
 
-  /// Changes which lines get through, from now on.
+  /// Changes the log level.
   public static void setLevel(NodeConfig.Logging.Level level) {
     var context = (LoggerContext) LoggerFactory.getILoggerFactory();
     context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).setLevel(level(level));
   }
 
-  /// Lets no library be heard any more: what they complain of while a process ends because of a
-  /// failure is that failure, and the line that says what to do about it shall be the last. What
-  /// one of them says at this moment is written before it returns.
+  /// Mutes library loggers during a fatal exit. Their errors only repeat the failure, and the line
+  /// with the remedy should come last. A line that is being written completes before this returns.
   public static void silenceLibraries() {
     Output.silenceLibraries();
   }
@@ -91,7 +90,7 @@ public final class Logs {
     return appender;
   }
 
-  /// Writes one line after the other, and those of libraries until they are silenced.
+  /// Serializes writes, and drops library lines once they are muted.
   private static final class Output extends OutputStreamAppender<ILoggingEvent> {
     private static final ReentrantLock WRITING = new ReentrantLock();
     private static boolean librariesAreSilent;
@@ -151,8 +150,8 @@ public final class Logs {
     };
   }
 
-  /// Libraries are heard when something is wrong; the JDK's own logging, which gRPC uses, goes the
-  /// same way.
+  /// Limits libraries to warnings and errors, and routes `java.util.logging`, which gRPC uses, to
+  /// SLF4J.
   private static void quieten(LoggerContext context, Level level) {
     Level libraries = level.isGreaterOrEqual(Level.WARN) ? level : Level.WARN;
     LIBRARIES.forEach(library -> context.getLogger(library).setLevel(libraries));

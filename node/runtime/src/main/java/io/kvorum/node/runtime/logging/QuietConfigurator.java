@@ -6,8 +6,8 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.core.spi.ContextAwareBase;
 
-/// What logback finds at its first use: nothing is logged until the flags have been read. It also
-/// spares the search for configuration files.
+/// Logback's initial configuration: nothing is logged until the flags are read. It also skips the
+/// search for configuration files.
 public final class QuietConfigurator extends ContextAwareBase implements Configurator {
 
   @Override

@@ -2,8 +2,8 @@ package io.kvorum.node.runtime.logging;
 
 import org.slf4j.Logger;
 
-/// Warnings that others can cause as often as they like: so many in ten seconds are written, and
-/// the next one says how many were left out.
+/// Rate-limits warnings that remote callers can trigger. It writes a fixed number per ten seconds,
+/// and the next line says how many were suppressed.
 public final class RateLimitedLog {
 
   private static final long PERIOD_NANOS = 10_000_000_000L;
@@ -14,12 +14,12 @@ public final class RateLimitedLog {
   private int lines;
   private long leftOut;
 
-  /// Writes one line in ten seconds.
+  /// Allows one line per ten seconds.
   public RateLimitedLog(Logger log) {
     this(log, 1);
   }
 
-  /// @param maxLines in ten seconds
+  /// @param maxLines the limit per ten seconds
   RateLimitedLog(Logger log, int maxLines) {
     this.log = log;
     this.maxLines = maxLines;

@@ -6,19 +6,19 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/// Those who could not prove who they are, at all ports of this process: each one counts, and the
-/// log has the address and the cause. Whoever tries on and on fills no disk.
+/// Counts and logs failed authentication on all ports, with the address and the cause. The log is
+/// rate-limited, so that an attacker cannot fill the disk.
 public final class RefusalLog {
-  /// By TLS.
+  /// Connections rejected by TLS.
   public static final RefusalLog CONNECTIONS = new RefusalLog("connection");
 
-  /// By name and password.
+  /// Logins with a wrong name or password.
   public static final RefusalLog LOGINS = new RefusalLog("login");
 
-  /// In ten seconds: more than a person reads, and few for a disk.
+  /// The limit per ten seconds: more than a person reads, but little for a disk.
   private static final int MAX_LINES = 100;
 
-  /// Names and certificates are as long as a stranger likes, and have ends of lines in them.
+  /// The caller controls names and certificates, which may be long and contain newlines.
   private static final int MAX_CAUSE_LENGTH = 500;
 
   private final String what;
@@ -30,7 +30,7 @@ public final class RefusalLog {
     this.what = what;
   }
 
-  /// What was refused, as the metric calls it.
+  /// The metric's label for this kind of refusal.
   public String what() {
     return what;
   }
@@ -39,9 +39,9 @@ public final class RefusalLog {
     return count.sum();
   }
 
-  /// Counts one, and tells the log if it has room.
+  /// Counts a refusal, and logs it within the rate limit.
   ///
-  /// @param remote null: the connection was gone before anybody asked
+  /// @param remote null if the connection was already closed
   public void note(@Nullable SocketAddress remote, String cause) {
     count.increment();
     String from = remote == null ? "an unknown address" : text(remote);

@@ -6,14 +6,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/// Messages to a unix socket that takes datagrams, as those of systemd do. The JDK has none.
+/// Sends datagrams to a unix socket, such as systemd's. The JDK does not support those.
 public final class UnixDatagram {
 
   private UnixDatagram() {}
 
-  /// Sends one.
+  /// Sends one datagram.
   ///
-  /// @param place a file, or a name behind `@` that is no file's
+  /// @param place a path, or `@` and a name in the abstract namespace
   public static void send(String place, byte[] message) throws IOException {
     if (!Epoll.isAvailable()) {
       throw new IOException("no such sockets here: " + Epoll.unavailabilityCause());

@@ -2,8 +2,8 @@ package io.kvorum.node.runtime.metrics;
 
 import java.math.BigDecimal;
 
-/// The numbers of a metrics page as programs in Go write them: scripts compare them as text, and
-/// the bound of a bucket is a part of its name.
+/// Rewrites the numbers of a metrics page in Go's format. Scripts compare them as text, and a
+/// bucket's bound is part of its series name.
 ///
 /// ```
 /// bucket{le="1.0E-4"} 4.294967296E9  ->  bucket{le="0.0001"} 4.294967296e+09
@@ -12,7 +12,7 @@ final class GoNumbers {
 
   private static final String BOUND = "le=\"";
 
-  /// Only numbers whose exponent lies between these are written without it.
+  /// Numbers with an exponent in this range are written without one.
   private static final int MIN_PLAIN_EXPONENT = -4;
 
   private static final int MAX_PLAIN_EXPONENT = 5;
@@ -45,7 +45,7 @@ final class GoNumbers {
     text.append(line, from, value).append(number(line.substring(value)));
   }
 
-  /// A number as Java writes it, in Go's form.
+  /// Converts a number from Java's format to Go's.
   private static String number(String java) {
     if (java.endsWith("Inf") || java.equals("NaN")) {
       return java;

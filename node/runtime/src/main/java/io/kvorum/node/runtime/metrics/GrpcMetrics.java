@@ -33,7 +33,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
 
   private final Map<String, Method> methods = new ConcurrentHashMap<>();
 
-  /// Calls by type and by the version that clients say they have.
+  /// Calls by type and by the API version that the client reports.
   private final Map<List<String>, LongAdder> clients = new ConcurrentHashMap<>();
 
   private final LongAdder bytesReceived = new LongAdder();
@@ -86,7 +86,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
         bytesSent);
   }
 
-  /// Makes the methods of these services known; calls to others are counted together.
+  /// Registers the methods of these services. Calls to other methods are not counted.
   public void register(List<ServerServiceDefinition> services) {
     for (ServerServiceDefinition service : services) {
       service
@@ -108,7 +108,8 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
     return new Call(method);
   }
 
-  /// Clients say what they like, so only what looks like a version is a label, and only so many.
+  /// Clients control the version header, so only a limited number of well-formed values become
+  /// labels.
   private void count(Method method, @Nullable String version) {
     boolean known = version != null && VERSION.matcher(version).matches();
     List<String> labels =
@@ -201,7 +202,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
       }
     }
 
-    /// The names that Go gives the codes, which dashboards and alerts look for.
+    /// Returns Go's name for a status code, which dashboards and alerts use.
     private static String goName(Status.Code code) {
       return switch (code) {
         case OK -> "OK";

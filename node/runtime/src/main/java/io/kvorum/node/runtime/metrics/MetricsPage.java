@@ -11,7 +11,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.LongAdder;
 
-/// What a registry holds, as a page; it counts how often it is asked for.
+/// Renders a registry as the metrics page, and counts the scrapes.
 public final class MetricsPage implements MetricsText {
 
   private final PrometheusRegistry registry;

@@ -5,7 +5,6 @@ import io.kvorum.node.runtime.http.HttpAnswer;
 /// Renders the current metrics.
 public interface MetricsText {
 
-  /// The page of `/metrics`. Whatever a scraper prefers, it is given the text format: all of them
-  /// read that.
+  /// Returns the `/metrics` page. It is always in the text format, which every scraper accepts.
   HttpAnswer scrape();
 }

@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
 
-/// What Linux knows about this process, read from `/proc` when somebody asks, and whom it refused.
+/// Process metrics, read from `/proc` at scrape time, and the counts of refused callers.
 public final class ProcessMetrics {
 
-  /// Fields of `/proc/self/stat` behind the command name, counted from the process state.
+  /// Field indexes in `/proc/self/stat` after the command name, starting at the process state.
   private static final int STAT_USER_TICKS = 11;
 
   private static final int STAT_SYSTEM_TICKS = 12;
@@ -95,7 +95,7 @@ public final class ProcessMetrics {
     }
   }
 
-  /// Empty where there is no such file: a metric is no reason to fail.
+  /// Returns no lines if the file is unreadable. A missing metric must not cause a failure.
   private static List<String> lines(String file) {
     try {
       return Files.readAllLines(Path.of(file));

@@ -3,11 +3,11 @@ package io.kvorum.node.runtime.port;
 /// The timeouts for slow clients.
 ///
 /// @param decisionMillis for the TLS handshake and the first bytes: many round trips on the worst
-///   link, and short enough that idle connections cannot pile up
-/// @param requestMillis for the head of a request, or the body of one that nobody wants
-/// @param bodyMillis at most for a body that is wanted, whatever its reader allows
+///   link, but short enough that idle connections cannot pile up
+/// @param requestMillis for the request headers, or for a body that is discarded
+/// @param bodyMillis the upper limit for a body that a handler reads
 /// @param idleMillis between requests
-/// @param lingerMillis for reading away what still comes behind an early answer
+/// @param lingerMillis for discarding input after an early response
 public record ClientTimeouts(
     long decisionMillis, long requestMillis, long bodyMillis, long idleMillis, long lingerMillis) {
 

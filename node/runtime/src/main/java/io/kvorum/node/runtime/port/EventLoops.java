@@ -35,16 +35,16 @@ public final class EventLoops implements AutoCloseable {
     this.serverChannel = serverChannel;
   }
 
-  /// One loop for every two processors: the stages and RocksDB's threads need the others, and calls
-  /// spread over more loops come back in more, smaller batches.
+  /// Starts one loop per two processors. The stages and RocksDB need the others, and more loops
+  /// would split responses into smaller batches.
   public static EventLoops start(String name) {
     return Epoll.isAvailable()
         ? new EventLoops(name, EpollIoHandler.newFactory(), EpollServerSocketChannel.class)
         : startOnSelectors(name);
   }
 
-  /// As `start`, on the JDK's selectors: for connections of which one direction may end long before
-  /// the other. On epoll such a connection has been seen to end while bytes still waited.
+  /// Like `start`, but on the JDK's selectors, for connections that may stay half-closed. With
+  /// epoll, such a connection was seen to close with bytes still pending.
   public static EventLoops startOnSelectors(String name) {
     return new EventLoops(name, NioIoHandler.newFactory(), NioServerSocketChannel.class);
   }
@@ -57,7 +57,7 @@ public final class EventLoops implements AutoCloseable {
     return serverChannel;
   }
 
-  /// Where to listen, as Netty takes it.
+  /// A listen address and its Netty channel type.
   record Place(SocketAddress address, Class<? extends ServerChannel> channel) {}
 
   Place place(SocketAddress address) {

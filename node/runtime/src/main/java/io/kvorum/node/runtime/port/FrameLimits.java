@@ -29,23 +29,23 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
 
   private static final int WINDOW_SECONDS = 10;
 
-  /// Clients that measure their connection change their window a few times, the others never.
+  /// Clients that estimate bandwidth change their window a few times. Others never do.
   private static final int MAX_SETTINGS = 100;
 
-  /// More than a client has open that ends all of its watches at once.
+  /// More than a client resets when it cancels all its watches at once.
   private static final int MAX_RESETS = 20_000;
 
-  /// What a stream costs while nothing is sent on it, with room to spare.
+  /// A generous estimate of the memory of an idle stream.
   private static final int STREAM_BYTES = 32 * 1024;
 
-  /// What it is charged while it is open, beside its headers.
+  /// The charge for an open stream, in addition to its headers.
   private static final int OPEN_STREAM_BYTES = 6 * 1024;
 
   private static final int HEADER_BYTES = 64;
 
   private final Http2Connection connection;
 
-  /// Gives back what a stream was charged.
+  /// The stream property that releases its charge.
   private final Http2Connection.PropertyKey refund;
 
   private boolean begun;
@@ -67,26 +67,26 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
         });
   }
 
-  /// Holds the connections of a port to the limits, and to so many calls at a time, or to fewer
-  /// where memory is short.
+  /// Limits the resets and concurrent calls of a port's connections. A small heap lowers the call
+  /// limit.
   public static NettyServerBuilder limit(NettyServerBuilder port, int calls) {
     long room = Runtime.getRuntime().maxMemory() / STREAM_BYTES;
     return port.maxConcurrentCallsPerConnection((int) Math.min(calls, room))
         .maxRstFramesPerWindow(MAX_RESETS, WINDOW_SECONDS);
   }
 
-  /// Holds a connection that is about to begin to the limits.
+  /// Applies the limits to a new connection.
   static void install(GrpcHttp2ConnectionHandler handler) {
     handler.decoder().frameListener(new FrameLimits(handler));
   }
 
-  /// The protocol of a port for gRPC alone, within the limits.
+  /// Returns the credentials for a gRPC-only port with these limits.
   ///
-  /// @param tls null: plaintext alone
-  /// @param plain whether plaintext is spoken, too
+  /// @param tls null for plaintext only
+  /// @param plain whether plaintext is also accepted
   public static ServerCredentials credentials(
       @Nullable SslContext tls, boolean plain, int maxMessageBytes) {
-    // Members are never told to come back later; their port bounds what has arrived.
+    // Peer requests are never rejected for memory. The port's connection budget bounds them.
     var endless = new RequestMemory(Long.MAX_VALUE);
     ProtocolNegotiator usual =
         tls == null
@@ -115,7 +115,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
         });
   }
 
-  /// Netty's decoder tells of all headers in this form.
+  /// Netty's decoder reports all headers through this overload.
   @Override
   public void onHeadersRead(
       ChannelHandlerContext ctx,
@@ -151,7 +151,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
     return text == null ? 0 : text.length();
   }
 
-  /// Settings are the first that comes, before anything that costs.
+  /// Installs the handlers on the first SETTINGS frame, which precedes all expensive frames.
   @Override
   public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings settings)
       throws Http2Exception {

@@ -19,7 +19,7 @@ final class Http1Connections {
   /// The longest request line: keys travel in bodies, not in URLs.
   private static final int MAX_LINE_BYTES = 8 * 1024;
 
-  /// All headers of a request together, as Go's and other servers bound them.
+  /// The limit for all headers of a request, as in Go and other servers.
   private static final int MAX_HEADER_BYTES = 16 * 1024;
 
   private final ClientTimeouts timeouts;
@@ -31,14 +31,14 @@ final class Http1Connections {
     this.timeouts = timeouts;
   }
 
-  /// Puts HTTP/1.1 behind a handler that is about to leave.
+  /// Adds the HTTP/1.1 handlers after a handler that is about to remove itself.
   void install(ChannelHandlerContext ctx, HttpPages pages) {
     if (draining) {
       var _ = ctx.close();
       return;
     }
     open.add(ctx.channel());
-    // Whoever answers asks for each message: the next request waits in the socket.
+    // Read each message on demand, so that the next request waits in the socket.
     ctx.channel().config().setAutoRead(false);
     ChannelPipeline pipeline = ctx.pipeline();
     var deadline = new RequestDeadline(timeouts);
@@ -50,7 +50,7 @@ final class Http1Connections {
               new HttpDecoderConfig()
                   .setMaxInitialLineLength(MAX_LINE_BYTES)
                   .setMaxHeaderSize(MAX_HEADER_BYTES)
-                  // Requests that are written by hand end their lines with a line feed alone.
+                  // Hand-written requests often end their lines with a bare line feed.
                   .setStrictLineParsing(false)
                   .setHeadersFactory(StrictFraming.FACTORY)),
           new FlowControlHandler(),
@@ -62,7 +62,7 @@ final class Http1Connections {
     }
   }
 
-  /// Lets requests in flight be answered, at most for a while, and takes no more.
+  /// Stops accepting requests, and gives those in flight a grace period.
   void drain(long graceMillis) {
     draining = true;
     open.forEach(channel -> channel.pipeline().fireUserEventTriggered(Http1Handler.Drain.NOW));

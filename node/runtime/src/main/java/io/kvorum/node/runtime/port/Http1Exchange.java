@@ -30,10 +30,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// One request and its answer on an HTTP/1.1 connection.
+/// One request and its response on an HTTP/1.1 connection.
 final class Http1Exchange implements HttpReply {
 
-  /// What is read and thrown away of a body that nobody wants.
+  /// How much of an unwanted body is read and discarded.
   private static final int MAX_UNWANTED_BYTES = 64 * 1024;
 
   private final Http1Handler handler;
@@ -43,7 +43,7 @@ final class Http1Exchange implements HttpReply {
   private final HttpVersion version;
   private final boolean awaitsContinue;
 
-  /// What is still to come of the body; negative when its length was not told.
+  /// The remaining bytes of the body; negative if its length is unknown.
   private long missingBytes;
 
   private long unwantedBytes;
@@ -77,14 +77,14 @@ final class Http1Exchange implements HttpReply {
 
   // ---- The request
 
-  /// Whether the body may come.
+  /// Whether to accept the body.
   ///
-  /// @param unwanted whether nobody reads it
+  /// @param unwanted whether no handler reads it
   boolean expectsBody(boolean unwanted) {
     return !unwanted || missingBytes <= MAX_UNWANTED_BYTES;
   }
 
-  /// A page answers when the body has been read away.
+  /// Responds with a page once the body has been discarded.
   void page(Supplier<CompletableFuture<HttpAnswer>> source) {
     page = source;
     sendContinue();
@@ -98,14 +98,14 @@ final class Http1Exchange implements HttpReply {
     return received;
   }
 
-  /// Nothing further of this request comes.
+  /// Marks the request as completely received.
   void received() {
     received = true;
     missingBytes = 0;
     handler.requestReceived();
   }
 
-  /// What a chunk should have been is unknown, and so is where the next request begins.
+  /// Handles a malformed chunk. The start of the next request is unknown, so the connection closes.
   void unreadable() {
     keepAlive = false;
     received();
@@ -122,7 +122,7 @@ final class Http1Exchange implements HttpReply {
     missingBytes = missingBytes < 0 ? missingBytes : missingBytes - bytes;
     if (last) {
       received();
-      // Kept under way, so that a client that leaves is noticed.
+      // Keep a read pending, to notice when the client disconnects.
       handler.readNextRequest(ctx);
     }
     HttpRequestHandler listener = bodyHandler;
@@ -218,7 +218,7 @@ final class Http1Exchange implements HttpReply {
     }
   }
 
-  // ---- The answer
+  // ---- The response
 
   @Override
   public void answer(HttpAnswer answer) {
@@ -244,7 +244,7 @@ final class Http1Exchange implements HttpReply {
     var response = new DefaultHttpResponse(version, HttpResponseStatus.valueOf(answer.status()));
     fill(response, answer);
     others(response, answer);
-    // Before 1.1 only the connection's end tells that of such an answer.
+    // Before HTTP/1.1, only closing the connection can end a streamed response.
     boolean chunked = version.equals(HttpVersion.HTTP_1_1);
     staysOpen = keepAlive && chunked && !handler.isDraining();
     HttpUtil.setTransferEncodingChunked(response, chunked);
@@ -287,7 +287,7 @@ final class Http1Exchange implements HttpReply {
     return Unpooled.wrappedBuffer(bytes.asReadOnlyByteBufferList().toArray(ByteBuffer[]::new));
   }
 
-  /// Whether the rest of the body can be read away, so that the connection may go on.
+  /// Whether the rest of the body is short enough to discard, so that the connection can be reused.
   private boolean restIsShort() {
     return received || missingBytes <= MAX_UNWANTED_BYTES;
   }
@@ -301,7 +301,7 @@ final class Http1Exchange implements HttpReply {
         written.addListener(ChannelFutureListener.CLOSE);
       }
     } else if (staysOpen && (!awaitsContinue || continued)) {
-      // The rest of the body comes first; what a reader left under way brings it.
+      // Discard the rest of the body first. A read that is already pending will deliver it.
       if (!reading) {
         handler.read(ctx);
       }
@@ -311,7 +311,7 @@ final class Http1Exchange implements HttpReply {
     }
   }
 
-  /// Tells the client that nothing follows, while what it still sends is read away.
+  /// Shuts down the output, while further input is discarded.
   private void endOutput() {
     SslHandler tls = ctx.pipeline().get(SslHandler.class);
     if (tls != null) {

@@ -39,23 +39,23 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
   private final HttpPages pages;
   private final RequestDeadline deadline;
 
-  /// The request under way.
+  /// The current request.
   private @Nullable Http1Exchange exchange;
 
-  /// What the connection has become, at a request that asked for it.
+  /// The WebSocket, if the connection was upgraded.
   private @Nullable WebSocketExchange socket;
 
-  /// The message behind the one that is being answered.
+  /// A pipelined message that waits for the current response.
   private @Nullable Object waiting;
 
   private boolean draining;
 
-  /// Whether all that comes is read away until the client closes.
+  /// Whether input is discarded until the client closes.
   private boolean lingering;
 
   private boolean readScheduled;
 
-  /// Whether a message was asked for that has not come yet.
+  /// Whether a requested message has not arrived yet.
   private boolean awaiting;
 
   Http1Handler(HttpPages pages, RequestDeadline deadline) {
@@ -68,8 +68,8 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     read(ctx);
   }
 
-  /// Asks for the next message. It comes in a turn of its own: messages that are decoded already
-  /// would else be handled inside one another.
+  /// Requests the next message in a separate task. Otherwise already decoded messages would be
+  /// handled recursively.
   void read(ChannelHandlerContext ctx) {
     if (!readScheduled) {
       readScheduled = true;
@@ -77,8 +77,8 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /// Asks for the next request once the loop has looked after all others: who sends one behind the
-  /// other would else have it alone.
+  /// Requests the next request after the loop has served other connections. Otherwise a pipelining
+  /// client could monopolize the loop.
   void readNextRequest(ChannelHandlerContext ctx) {
     if (!readScheduled) {
       readScheduled = true;
@@ -111,7 +111,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
       ReferenceCountUtil.release(message);
       read(ctx);
     } else if (exchange != null && exchange.isReceived()) {
-      // A pipelined request; nothing further is read before its turn.
+      // A pipelined request. Nothing more is read until its turn.
       waiting = message;
     } else {
       try {
@@ -122,8 +122,8 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /// A read of the socket that brought less than a message is over, and what was asked for is
-  /// forgotten with it: a request that comes in pieces would never be seen.
+  /// Reads again if the last read gave only part of a message. The pending request is forgotten
+  /// when a read completes, so a fragmented request would otherwise never be seen.
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) {
     if (awaiting) {
@@ -218,7 +218,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     return draining;
   }
 
-  /// The exchange is over, and the connection is ready for the next one.
+  /// Ends the exchange and moves on to the next request.
   void nextRequest(ChannelHandlerContext ctx) {
     exchange = null;
     deadline.answered(ctx);
@@ -234,8 +234,8 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     ctx.executor().execute(() -> channelRead(ctx, message));
   }
 
-  /// The answer is out before the request was here whole: a close now could take the answer away
-  /// from the client, so what still comes is read away for a moment.
+  /// Discards input for a moment after a response to an incomplete request. An immediate close
+  /// could make the client lose the response.
   void linger(ChannelHandlerContext ctx) {
     exchange = null;
     lingering = true;
@@ -288,7 +288,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     };
   }
 
-  /// Sends the interim answer that a client waits for before it sends a body.
+  /// Sends `100 Continue`, which the client waits for before it sends the body.
   static void sendContinue(ChannelHandlerContext ctx) {
     var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE);
     response.headers().remove(HttpHeaderNames.CONTENT_LENGTH);

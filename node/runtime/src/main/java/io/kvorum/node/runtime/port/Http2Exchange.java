@@ -42,7 +42,7 @@ final class Http2Exchange implements HttpReply {
   private @Nullable Supplier<CompletableFuture<HttpAnswer>> page;
   private @Nullable ScheduledFuture<?> deadline;
 
-  /// Data frames that wait for their reader; held as the client's window allows.
+  /// Data frames that the handler has not read yet. The flow-control window bounds them.
   private final ArrayDeque<byte[]> waiting = new ArrayDeque<>();
 
   private boolean wanted;
@@ -66,7 +66,7 @@ final class Http2Exchange implements HttpReply {
 
   // ---- The request
 
-  /// A page answers when the body has been read away.
+  /// Responds with a page once the body has been discarded.
   void page(Supplier<CompletableFuture<HttpAnswer>> source) {
     page = source;
   }
@@ -76,16 +76,16 @@ final class Http2Exchange implements HttpReply {
     bodyHandler = handlerFactory.open(this);
   }
 
-  /// What would go on for long ends now.
+  /// Tells a long-running handler to end.
   void drain() {
     if (bodyHandler != null && !answered) {
       bodyHandler.drain();
     }
   }
 
-  /// Takes a data frame.
+  /// Receives a data frame.
   ///
-  /// @return how many of its bytes are dealt with
+  /// @return how many of its bytes are consumed now
   int receive(ByteBuf data, int padding, boolean last) {
     int bytes = data.readableBytes();
     boolean kept = bodyHandler != null && !answered && bytes > 0;
@@ -100,7 +100,7 @@ final class Http2Exchange implements HttpReply {
     return kept ? padding : bytes + padding;
   }
 
-  /// Nothing further of this request comes.
+  /// Marks the request as completely received.
   void ended() {
     ended = true;
     if (answered) {
@@ -117,7 +117,7 @@ final class Http2Exchange implements HttpReply {
     }
   }
 
-  /// Gives the reader what it has asked for.
+  /// Delivers the chunks that the handler has requested.
   private void handOn() {
     HttpRequestHandler listener = bodyHandler;
     if (handing || listener == null) {
@@ -199,7 +199,7 @@ final class Http2Exchange implements HttpReply {
     }
   }
 
-  // ---- The answer
+  // ---- The response
 
   @Override
   public void answer(HttpAnswer answer) {
@@ -276,7 +276,7 @@ final class Http2Exchange implements HttpReply {
     return promise;
   }
 
-  /// What the client still sends is read away.
+  /// Marks the request as answered. Further input is discarded.
   private void answered() {
     answered = true;
     exchanges.remove(this);
@@ -286,9 +286,9 @@ final class Http2Exchange implements HttpReply {
     }
   }
 
-  /// Flushes through the whole pipeline: the connection's own handler sends data that flow control
-  /// holds. What a client still sends behind its answer is read away for a moment: told to stop at
-  /// once, some clients take the answer for lost.
+  /// Flushes the whole pipeline, so that the connection handler sends the data that flow control
+  /// holds. Further input is discarded for a moment, because some clients drop the response if the
+  /// stream is reset at once.
   private void sent() {
     ctx.channel().flush();
     if (!ended) {

@@ -29,7 +29,7 @@ final class Http2Pages extends Http2FrameListenerDecorator {
   private final GrpcHttp2ConnectionHandler handler;
   private final OpenExchanges open;
 
-  /// Requests that are not answered to their end. Bounded by the number of concurrent streams.
+  /// Requests whose response is not complete. Bounded by the number of concurrent streams.
   private final Map<Integer, Http2Exchange> exchanges = new HashMap<>();
 
   private Http2Pages(HttpPages pages, GrpcHttp2ConnectionHandler handler, OpenExchanges open) {
@@ -100,13 +100,13 @@ final class Http2Pages extends Http2FrameListenerDecorator {
   @Override
   public void onRstStreamRead(ChannelHandlerContext ctx, int streamId, long errorCode)
       throws Http2Exception {
-    // The stream closes behind this, and its exchange hears of that.
+    // The stream closes after this, which notifies its exchange.
     if (!exchanges.containsKey(streamId)) {
       super.onRstStreamRead(ctx, streamId, errorCode);
     }
   }
 
-  /// A gRPC request says so; a stream that is known already is gRPC's too (trailers).
+  /// Whether headers belong to gRPC: they have its content type, or are trailers of a gRPC stream.
   private boolean isGrpc(int streamId, Http2Headers headers) {
     CharSequence type = headers.get(CONTENT_TYPE);
     return !exchanges.containsKey(streamId)
@@ -118,7 +118,7 @@ final class Http2Pages extends Http2FrameListenerDecorator {
       ChannelHandlerContext ctx, int streamId, Http2Headers headers, boolean endStream) {
     Http2Exchange known = exchanges.get(streamId);
     if (known != null) {
-      // Trailers, which nobody wants.
+      // Trailers are ignored.
       if (endStream) {
         known.ended();
       }

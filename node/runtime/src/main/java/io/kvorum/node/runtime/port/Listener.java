@@ -20,16 +20,15 @@ import java.util.List;
 
 /// A socket to listen on, and whether it accepts plaintext, TLS or both.
 ///
-/// @param name how an error calls it
+/// @param name its name in error messages
 public record Listener(String name, SocketAddress address, boolean plain, boolean secure) {
 
-  /// Which bits of a file's mode say what it is, and what they say of a socket.
+  /// The file type mask of a mode (`S_IFMT`), and the type of a socket (`S_IFSOCK`).
   private static final int FILE_TYPE = 0170000;
 
   private static final int SOCKET = 0140000;
 
-  /// One for each socket: URLs that differ in their scheme alone share it, and one that is given
-  /// twice counts once.
+  /// Returns one listener per socket. Duplicates and URLs that differ only in scheme share one.
   public static List<Listener> of(List<Url> urls) {
     var bySocket = new LinkedHashMap<SocketAddress, Listener>();
     for (Url url : urls) {
@@ -57,8 +56,7 @@ public record Listener(String name, SocketAddress address, boolean plain, boolea
     return new InetSocketAddress(address, url.port());
   }
 
-  /// Fails when the socket is taken. What a killed process left of a unix socket is removed, and
-  /// nothing else that has its name.
+  /// Fails if the socket is in use. It deletes a stale unix socket, but no other kind of file.
   public void requireFree() throws IOException {
     if (address instanceof UnixDomainSocketAddress unix) {
       removeLeftover(unix.getPath());

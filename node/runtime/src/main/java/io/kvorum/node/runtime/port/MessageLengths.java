@@ -25,13 +25,13 @@ import org.jspecify.annotations.Nullable;
 /// the connection.
 final class MessageLengths extends Http2FrameListenerDecorator {
 
-  /// Whether it is compressed, and its length in four bytes.
+  /// The gRPC message prefix: a compression flag and a four-byte length.
   private static final int HEAD_BYTES = 5;
 
-  /// What gRPC keeps for a frame beside its bytes.
+  /// gRPC's memory overhead per frame.
   private static final int FRAME_BYTES = 128;
 
-  /// Room is kept so long for a message: its sender may be gone, or never send the rest.
+  /// A reservation expires after this time, because the sender may never send the rest.
   private static final long RESERVED_SECONDS = 10;
 
   private final GrpcHttp2ConnectionHandler handler;
@@ -39,7 +39,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
   private final RequestMemory memory;
   private final Http2Connection.PropertyKey places;
 
-  /// What all streams of this connection have taken.
+  /// The memory reserved by all streams of this connection.
   private long takenByAll;
 
   private MessageLengths(
@@ -69,22 +69,22 @@ final class MessageLengths extends Http2FrameListenerDecorator {
     handler.decoder().frameListener(new MessageLengths(handler, maxMessageBytes, memory));
   }
 
-  /// Where a stream is in its messages.
+  /// A stream's position in its sequence of messages.
   private final class Place {
     private int headBytes;
 
-    /// The length as far as the head has been read; unsigned.
+    /// The unsigned length, from the prefix bytes read so far.
     private long length;
 
-    /// What is left of the message behind the head.
+    /// The remaining bytes of the message body.
     private long bodyBytes;
 
-    /// The memory that the last long message takes until the next one, or the end of the stream.
+    /// The memory reserved for the last large message, until the next one or the end of the stream.
     private long taken;
 
     private @Nullable Future<?> reservation;
 
-    /// The memory of what has arrived of the last message.
+    /// The memory of the received part of the last message.
     private long arrived;
 
     private long charged;
@@ -99,7 +99,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
       charged = bytes;
     }
 
-    /// Walks over what has come; why the stream must end, or null.
+    /// Scans received data. Returns why the stream must fail, or null.
     @Nullable String refusal(ByteBuf data) {
       int at = data.readerIndex();
       while (at < data.writerIndex()) {
@@ -165,7 +165,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
       refuse(ctx, stream, refusal);
       return read;
     }
-    // Whole messages wait, too, while their call asks for none.
+    // Complete messages also use memory until the call requests them.
     place.charge(
         Math.max(place.arrived, handler.decoder().flowController().unconsumedBytes(stream)));
     return super.onDataRead(ctx, streamId, data, padding, endOfStream);
@@ -189,7 +189,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
     trailers.setInt("grpc-status", Status.Code.RESOURCE_EXHAUSTED.value()).set("grpc-message", why);
     int id = stream.id();
     var _ = handler.encoder().writeHeaders(ctx, id, trailers, 0, true, ctx.newPromise());
-    // To gRPC the client has left.
+    // Tell gRPC that the client has cancelled.
     super.onRstStreamRead(ctx, id, Http2Error.CANCEL.code());
     var _ = handler.resetStream(ctx, id, Http2Error.NO_ERROR.code(), ctx.newPromise());
     ctx.flush();

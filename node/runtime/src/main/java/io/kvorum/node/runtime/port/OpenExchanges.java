@@ -16,7 +16,7 @@ final class OpenExchanges {
     open.remove(exchange);
   }
 
-  /// Lets none of them go on for long.
+  /// Tells all long-running handlers to end.
   void drain() {
     open.forEach(exchange -> exchange.loop().execute(exchange::drain));
   }

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 /// which it is.
 final class PlainOrTls extends ByteToMessageDecoder {
 
-  /// A connection that says nothing for so long is closed.
+  /// A connection that sends nothing for this long is closed.
   private static final long DECISION_SECONDS = 10;
 
   private final GrpcHttp2ConnectionHandler grpc;

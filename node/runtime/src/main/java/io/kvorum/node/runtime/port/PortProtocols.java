@@ -27,30 +27,30 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/// Decides, in an accepted connection's own pipeline, which protocol it speaks. With [FrameLimits]
-/// and [PlainOrTls] the only class that knows grpc-netty's internals.
+/// Detects the protocol of an accepted connection, in its own pipeline. Like [FrameLimits] and
+/// [PlainOrTls], it depends on grpc-netty's internals.
 ///
 /// ```
-/// plaintext:  first byte is that of a handshake  -> closed, as by etcd
+/// plaintext:  first byte starts a TLS handshake  -> closed, as in etcd
 ///             first bytes are "PRI * HTTP/2.0…"  -> gRPC's handler (HTTP/2)
-///             anything else                      -> HTTP/1.1 (an h2c upgrade is answered as such)
-/// both:       first byte is that of a handshake  -> as TLS
+///             anything else                      -> HTTP/1.1 (an h2c upgrade is ignored)
+/// both:       first byte starts a TLS handshake  -> as TLS
 ///             anything else                      -> as plaintext
 /// TLS:        client offers h2                   -> gRPC's handler
-///             client offers http/1.1 alone       -> HTTP/1.1
+///             client offers only http/1.1        -> HTTP/1.1
 ///             client offers nothing              -> as plaintext
 ///             its certificate is refused         -> closed
 /// ```
 ///
-/// On HTTP/2 a stream whose content type is not gRPC's is answered by the same pages as HTTP/1.1. A
-/// connection has to say what it wants within a few seconds, and only so many may be undecided at a
-/// time.
+/// On HTTP/2, streams without gRPC's content type get the same pages as HTTP/1.1. A connection must
+/// reveal its protocol within a few seconds, and the number of undecided ones is limited.
 final class PortProtocols {
 
-  /// Undecided connections at a time; each holds a socket and little else.
+  /// The limit of connections whose protocol is still unknown. Each holds little more than a
+  /// socket.
   private static final int MAX_UNDECIDED = 4_096;
 
-  /// The first byte of every connection by TLS, and of none by HTTP.
+  /// The first byte of a TLS connection. No HTTP request starts with it.
   static final int TLS_HANDSHAKE = 22;
 
   private final @Nullable HttpPages pages;
@@ -63,11 +63,11 @@ final class PortProtocols {
   private final RequestMemory memory;
   private final AtomicInteger undecided = new AtomicInteger();
 
-  /// @param pages null: a port for gRPC alone
-  /// @param tls null: plaintext alone
-  /// @param plain whether plaintext is spoken, too
-  /// @param maxMessageBytes of a request by gRPC
-  /// @param memory that its requests share with those of other ports
+  /// @param pages null for a gRPC-only port
+  /// @param tls null for plaintext only
+  /// @param plain whether plaintext is also accepted
+  /// @param maxMessageBytes the size limit of a gRPC request
+  /// @param memory the request budget, shared with other ports
   PortProtocols(
       @Nullable HttpPages pages,
       Http1Connections http1,
@@ -87,7 +87,7 @@ final class PortProtocols {
     this.plain = plain;
   }
 
-  /// The protocols as grpc-netty takes them.
+  /// Wraps the protocol detection as grpc-netty credentials.
   ServerCredentials credentials() {
     return InternalNettyServerCredentials.create(new Negotiator());
   }
@@ -123,7 +123,7 @@ final class PortProtocols {
     private @Nullable ScheduledFuture<?> deadline;
     private boolean counted;
 
-    /// Set with the close: what the client has sent meanwhile must have no effect.
+    /// Set on close, so that data that is still buffered is ignored.
     private boolean hungUp;
 
     Decision(GrpcHttp2ConnectionHandler grpcHandler, boolean secure) {
@@ -215,7 +215,7 @@ final class PortProtocols {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-      // A client that breaks its handshake or resets is its own affair.
+      // A failed handshake or a reset is the client's problem.
       hangUp(ctx);
     }
 
@@ -233,8 +233,8 @@ final class PortProtocols {
       ctx.pipeline()
           .addAfter(
               ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpcHandler));
-      // The negotiation handler puts gRPC's handler in its place on this event; only then are the
-      // bytes read so far handed on, which removing this handler does.
+      // On this event the negotiation handler replaces itself with gRPC's handler. Only then may
+      // this handler be removed, which passes on the buffered bytes.
       ctx.fireUserEventTriggered(
           InternalProtocolNegotiationEvent.withAttributes(
               InternalProtocolNegotiationEvent.getDefault(), attributes.build()));

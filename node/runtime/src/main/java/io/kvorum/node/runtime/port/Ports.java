@@ -27,23 +27,23 @@ import org.jspecify.annotations.Nullable;
 /// Listeners that each serve gRPC and HTTP on one port, under shared limits.
 public final class Ports {
 
-  /// Room for the fields around keys and values, as etcd adds it.
+  /// The allowance for the fields around keys and values, as in etcd.
   public static final int GRPC_OVERHEAD_BYTES = 512 * 1024;
 
-  /// All headers of a call; tokens and tracing fit, floods do not.
+  /// The limit for all headers of a call. It is enough for tokens and tracing.
   private static final int MAX_METADATA_BYTES = 16 * 1024;
 
-  /// Unread bytes a client may have under way on one stream. Fixed: measuring the best size would
-  /// cost a ping for every message.
+  /// The flow-control window of a stream. It is fixed, because auto-tuning costs a ping per
+  /// message.
   private static final int FLOW_WINDOW_BYTES = 1024 * 1024;
 
-  /// Connections that wait for being accepted: a thousand clients may come at once.
+  /// The accept backlog. A thousand clients may connect at once.
   private static final int BACKLOG = 1_024;
 
   /// How long requests in flight may take when the ports close; streams end at once.
   private static final long HTTP_DRAIN_MILLIS = 1_000;
 
-  /// Connections of ports without gRPC beyond those of clients: a probe that fails ends the member.
+  /// Extra connections for ports without gRPC, because a failed liveness probe kills the member.
   private static final int SPARE_FOR_PROBES = 20;
 
   private final EventLoops loops;
@@ -58,22 +58,22 @@ public final class Ports {
   private final OpenExchanges exchanges = new OpenExchanges();
   private final List<Server> servers = new ArrayList<>();
 
-  /// What clients may do.
+  /// The limits for clients.
   ///
-  /// @param maxMessageBytes of a request by gRPC
+  /// @param maxMessageBytes the size limit of a gRPC request
   /// @param reusePort whether other processes may listen on the same ports
   public record Limits(int maxMessageBytes, NodeConfig.Calls calls, boolean reusePort) {}
 
   /// What a port serves.
   ///
-  /// @param pages null: nothing over HTTP
+  /// @param pages null for a gRPC-only port
   public record Content(List<ServerServiceDefinition> services, @Nullable HttpPages pages) {
     public Content {
       services = List.copyOf(services);
     }
   }
 
-  /// @param tls absent: no listener is secure
+  /// @param tls null if no listener uses TLS
   public Ports(EventLoops loops, GrpcMetrics metrics, @Nullable ServerTls tls, Limits limits) {
     this(loops, metrics, tls, limits, ClientTimeouts.USUAL);
   }
@@ -121,7 +121,7 @@ public final class Ports {
             .directExecutor()
             .addServices(content.services().stream().map(RequestDecoding::of).toList())
             .addStreamTracerFactory(metrics)
-            // An HTTP/1.1 connection never becomes gRPC's: its own handlers bound it.
+            // HTTP/1.1 connections never complete gRPC's handshake. They have their own timeouts.
             .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)
             .maxInboundMessageSize(limits.maxMessageBytes())
             .decompressorRegistry(NoCompression.MESSAGES)
@@ -136,7 +136,7 @@ public final class Ports {
           .keepAliveTimeout(nanos(limits.calls().pingTimeout()), TimeUnit.NANOSECONDS);
     }
     if (listener.address() instanceof UnixDomainSocketAddress) {
-      // gRPC wants it of every socket, and Netty warns at each connection that can't have it.
+      // gRPC sets this on every socket, and Netty would warn for each unix connection.
       builder.withChildOption(ChannelOption.SO_KEEPALIVE, null);
     }
     if (limits.reusePort() && place.channel() == EpollServerSocketChannel.class) {
@@ -159,7 +159,7 @@ public final class Ports {
     return duration.toNanos();
   }
 
-  /// Stops accepting, lets open calls end until the deadline, then closes.
+  /// Stops accepting connections, waits until the deadline for open calls, then closes.
   public void close(long deadlineMillis) {
     List<Server> open;
     synchronized (this) {
@@ -167,7 +167,7 @@ public final class Ports {
       servers.clear();
     }
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(deadlineMillis);
-    // First HTTP/1.1: gRPC's servers close connections that are not theirs at once.
+    // Drain HTTP/1.1 first: gRPC's shutdown immediately closes non-gRPC connections.
     exchanges.drain();
     http1.drain(Math.min(deadlineMillis, HTTP_DRAIN_MILLIS));
     open.forEach(Server::shutdown);

@@ -38,7 +38,7 @@ final class RequestDeadline extends ChannelInboundHandlerAdapter {
     ctx.fireChannelInactive();
   }
 
-  /// The rest of the body may take this long; 0 means for ever.
+  /// Sets the timeout for the rest of the body; 0 means none.
   void bodyWithin(ChannelHandlerContext ctx, long millis) {
     if (millis == 0) {
       cancel();
@@ -47,19 +47,19 @@ final class RequestDeadline extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /// The request is here whole; how long its answer takes is the answer's affair.
+  /// The request is complete. This handler does not limit the time of the response.
   void requestReceived() {
     receiving = true;
     cancel();
   }
 
-  /// The answer is out: from now on the connection is idle.
+  /// The response is sent, so the idle timeout starts.
   void answered(ChannelHandlerContext ctx) {
     receiving = false;
     closeAfter(ctx, timeouts.idleMillis());
   }
 
-  /// What still comes is read away for a moment.
+  /// Starts the short timeout for discarding further input.
   void lingers(ChannelHandlerContext ctx) {
     receiving = true;
     closeAfter(ctx, timeouts.lingerMillis());

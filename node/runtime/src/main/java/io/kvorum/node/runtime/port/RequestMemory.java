@@ -7,7 +7,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /// length prefix until its response.
 final class RequestMemory {
 
-  /// Shorter ones are free: a connection costs about as much, and they share no counter.
+  /// Smaller requests are free. A connection costs about as much, and they avoid the shared
+  /// counter.
   static final int FREE_BYTES = 64 << 10;
 
   private final long capacity;
@@ -17,14 +18,14 @@ final class RequestMemory {
     this.capacity = capacity;
   }
 
-  /// An eighth of the heap: a request is on it twice while it is read, once as it came and once as
-  /// it is proposed. One alone always fits.
+  /// Returns a budget of an eighth of the heap. A request is on the heap twice: as received and as
+  /// proposed. A single request always fits.
   static RequestMemory ofHeap(int maxMessageBytes) {
     return new RequestMemory(Math.max(Runtime.getRuntime().maxMemory() / 8, maxMessageBytes));
   }
 
-  /// A connection leaves as much free as it holds already, up to a quarter, so that one can't shut
-  /// out the others.
+  /// A connection must leave as much free as it already holds, up to a quarter of the budget, so
+  /// that it cannot starve the others.
   boolean maybeTake(long bytes, long heldAlready) {
     if (taken.addAndGet(bytes) <= capacity - Math.min(heldAlready, capacity / 4)) {
       return true;

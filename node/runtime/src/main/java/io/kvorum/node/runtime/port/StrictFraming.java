@@ -24,7 +24,7 @@ final class StrictFraming extends DefaultHttpHeaders {
         }
       };
 
-  /// A body in another coding than `chunked` alone.
+  /// A transfer encoding other than plain `chunked`.
   static final class UnsupportedCoding extends IllegalArgumentException {
     @Serial private static final long serialVersionUID = 1;
 

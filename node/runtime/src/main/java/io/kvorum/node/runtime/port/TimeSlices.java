@@ -11,11 +11,11 @@ import java.util.function.LongSupplier;
 /// and reading pauses, until the other connections have had their turn.
 final class TimeSlices extends ChannelDuplexHandler {
 
-  /// Long enough that waking up for the next turn costs nothing beside it.
+  /// Long enough that the cost of scheduling the next turn is negligible.
   static final long TURN_NANOS = 1_000_000;
 
-  /// What is handed on at once is measured: it shrinks while bytes are dear and grows while they
-  /// are cheap, so that an honest client's are hardly ever cut up.
+  /// The size of the pieces passed on adapts to their cost. It shrinks while they are slow and
+  /// grows while they are fast, so that normal input is rarely split.
   static final int MIN_PIECE_BYTES = 256;
 
   private static final int MAX_PIECE_BYTES = 64 * 1024;
@@ -24,7 +24,7 @@ final class TimeSlices extends ChannelDuplexHandler {
   private final ArrayDeque<ByteBuf> waiting = new ArrayDeque<>();
   private int pieceBytes = 4 * 1024;
 
-  /// Whether the next turn comes by itself.
+  /// Whether the next turn is scheduled.
   private boolean resting;
 
   TimeSlices(LongSupplier nanos) {
@@ -67,7 +67,7 @@ final class TimeSlices extends ChannelDuplexHandler {
   private void rest(ChannelHandlerContext ctx) {
     resting = true;
     ctx.channel().config().setAutoRead(false);
-    // Tasks would run before the loop looks at other connections; what is scheduled runs after it.
+    // A scheduled task runs after the loop's I/O. A plain task would run before it.
     var _ = ctx.executor().schedule(() -> goOn(ctx), 0, TimeUnit.NANOSECONDS);
   }
 
@@ -83,7 +83,7 @@ final class TimeSlices extends ChannelDuplexHandler {
     }
   }
 
-  /// The connection's own handlers ask for more whenever they have dealt with what came.
+  /// Suppresses the reads that later handlers request while the connection waits for its turn.
   @Override
   public void read(ChannelHandlerContext ctx) {
     if (!resting) {
@@ -91,7 +91,7 @@ final class TimeSlices extends ChannelDuplexHandler {
     }
   }
 
-  /// Nobody waits for answers to what a client has sent before it left.
+  /// Drops the queued input of a client that has disconnected.
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
     drop();

@@ -30,12 +30,12 @@ import java.util.Arrays;
 /// each line of the response is one message. A client can thus add watches to an open stream.
 final class WebSocketExchange implements HttpReply {
 
-  /// A frame is in memory whole before it is looked at.
+  /// Each frame is buffered completely before it is handled.
   private static final int MAX_FRAME_BYTES = 64 * 1024;
 
   private static final String VERSION = "13";
 
-  /// By which clients name a token that cannot set headers.
+  /// The subprotocol that carries the token of clients that cannot set headers.
   private static final String PROTOCOL = "Bearer";
 
   private final Http1Handler handler;
@@ -43,7 +43,7 @@ final class WebSocketExchange implements HttpReply {
   private final HttpRequestHandler bodyHandler;
   private boolean ended;
 
-  /// Agrees, and begins the call.
+  /// Accepts the upgrade and starts the call.
   WebSocketExchange(
       Http1Handler handler,
       ChannelHandlerContext ctx,
@@ -82,18 +82,18 @@ final class WebSocketExchange implements HttpReply {
         gone();
         finish(close.retain());
       }
-      // One at a time: who sends many and reads no answer waits for itself.
+      // Read on only after the pong is written, so that a ping flood throttles itself.
       case PingWebSocketFrame ping ->
           ctx.writeAndFlush(new PongWebSocketFrame(ping.content().retain()))
               .addListener(_ -> readMore());
       case PongWebSocketFrame _ -> readMore();
       case WebSocketFrame piece when !ended -> bodyHandler.piece(bytes(piece));
-      // The end of the request that has opened this.
+      // The end of the upgrade request.
       case Object _ -> readMore();
     }
   }
 
-  /// With a line's end behind a whole message, so that nothing more of it is waited for.
+  /// Returns a frame's bytes. A newline after the last fragment marks the message as complete.
   private static byte[] bytes(WebSocketFrame piece) {
     byte[] bytes = ByteBufUtil.getBytes(piece.content());
     if (!piece.isFinalFragment()) {
@@ -117,7 +117,7 @@ final class WebSocketExchange implements HttpReply {
     }
   }
 
-  // ---- From who answers
+  // ---- From the handler
 
   @Override
   public EventExecutor loop() {
@@ -142,7 +142,7 @@ final class WebSocketExchange implements HttpReply {
 
   @Override
   public void begin(HttpAnswer answer) {
-    // The client was told already that this is a WebSocket.
+    // The handshake has already sent the status and headers.
   }
 
   @Override

@@ -20,15 +20,14 @@ public final class ProcessExit {
 
   private static final Logger LOG = LoggerFactory.getLogger("node");
 
-  /// How long an end may take in which things are closed; below the thirty seconds that Kubernetes
-  /// gives a Pod.
+  /// The time limit for a graceful shutdown. It is below Kubernetes' default grace period of 30 s.
   private static final long CLOSING_NANOS = TimeUnit.SECONDS.toNanos(25);
 
-  /// How long somebody may take who reads the log.
+  /// How long the last log line may block on a slow log reader.
   private static final long LAST_WORDS_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /// Set for a JVM that writes a start-up cache, which it does on its own way out. It still looks
-  /// the function up, so that the cache knows how.
+  /// Set for a JVM that writes a start-up cache during its normal exit. `_exit` is still looked up,
+  /// so that the cache includes the lookup.
   private static final String JVM_ENDS = "kvorum.jvm-ends";
 
   /// A process that a signal ends exits with this plus the signal's number.
@@ -68,20 +67,20 @@ public final class ProcessExit {
         exit.invokeExact(code);
       }
     } catch (Throwable unavailable) {
-      // No such function, or no memory left to find it: the JVM's way is what remains.
+      // The function is missing, or there is no memory to look it up. Fall back to halt.
       LOG.warn("the JVM ends this process", unavailable);
     }
     Runtime.getRuntime().halt(code);
   }
 
-  /// Ends the process once it has said why, or can't.
+  /// Logs the reason and exits, even if logging blocks.
   static void now(int code, String why) {
     in(LAST_WORDS_NANOS, () -> exit(code));
     LOG.warn(why);
     now(code);
   }
 
-  /// Ends the process with this code unless it has ended by itself in time.
+  /// Exits with this code if the process is still running after the shutdown time limit.
   public static void atLatest(ExitCode code) {
     in(
         CLOSING_NANOS,

@@ -17,15 +17,15 @@ public final class Signals {
 
   private Signals() {}
 
-  /// Hands every SIGTERM, SIGINT and SIGHUP to a listener, by its number. One that is ignored, as
-  /// SIGHUP is below `nohup`, stays so.
+  /// Passes the number of every SIGTERM, SIGINT and SIGHUP to a listener. An ignored signal, such
+  /// as SIGHUP under `nohup`, stays ignored.
   public static void listen(IntConsumer listener) {
     handle("TERM", SIGTERM, listener);
     handle("INT", SIGINT, listener);
     handle("HUP", SIGHUP, listener);
   }
 
-  /// Logs it as the reason to stop, in etcd's words.
+  /// Logs the signal as the reason to stop, with etcd's message.
   public static void tell(int number) {
     LoggerFactory.getLogger("node")
         .atInfo()
@@ -55,11 +55,11 @@ public final class Signals {
           .getMethod("handle", signal, handler)
           .invoke(null, signal.getConstructor(String.class).newInstance(name), proxy);
     } catch (ReflectiveOperationException | RuntimeException _) {
-      // No such interface, or -Xrs: the signal ends the process the JVM's way.
+      // The API is missing, or -Xrs is set. The JVM's default handling applies.
     }
   }
 
-  @SuppressWarnings("ReferenceEquality") // The proxy's own equals would ask again.
+  @SuppressWarnings("ReferenceEquality") // The proxy's own equals would recurse.
   private static boolean isSame(Object self, Object other) {
     return self == other;
   }

@@ -11,14 +11,14 @@ public final class SystemdNotify {
 
   private static final Logger LOG = LoggerFactory.getLogger("node");
 
-  /// The variable with the socket that it hears on.
+  /// The environment variable with systemd's socket.
   private static final String SOCKET = "NOTIFY_SOCKET";
 
   private static final byte[] READY = "READY=1".getBytes(StandardCharsets.US_ASCII);
 
   private SystemdNotify() {}
 
-  /// Tells it that clients are served, if there is one.
+  /// Tells systemd, if it is present, that clients are being served.
   public static void tellReady() {
     String place = System.getenv(SOCKET);
     if (place == null || place.isEmpty()) {

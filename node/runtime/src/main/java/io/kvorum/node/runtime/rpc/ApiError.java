@@ -36,7 +36,7 @@ public enum ApiError {
   LEARNER_NOT_READY(
       Status.Code.FAILED_PRECONDITION,
       "etcdserver: can only promote a learner member which is in sync with leader"),
-  /// Not FailedPrecondition: that is what etcd's servers put on the wire, too.
+  /// Unknown rather than FailedPrecondition, as etcd's servers send it.
   NOT_ENOUGH_STARTED(
       Status.Code.UNKNOWN, "etcdserver: re-configuration failed due to not enough started members"),
   UNHEALTHY(Status.Code.UNAVAILABLE, "etcdserver: unhealthy cluster"),
@@ -57,8 +57,8 @@ public enum ApiError {
   DEADLINE_EXCEEDED(Status.Code.DEADLINE_EXCEEDED, "context deadline exceeded"),
   STOPPED(Status.Code.UNAVAILABLE, "etcdserver: server stopped"),
   NOT_PRIMARY_LESSOR(Status.Code.UNKNOWN, "not a primary lessor"),
-  /// The code of etcd's table, which Go's clients put in by the text. Its servers put Unknown on
-  /// the wire, which says nothing to other clients.
+  /// The code from etcd's error table, which Go clients derive from the text. etcd's servers send
+  /// Unknown, which is useless to other clients.
   TOO_MANY_REQUESTS(Status.Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests"),
   TOO_MUCH_WORK(
       Status.Code.RESOURCE_EXHAUSTED,
@@ -66,12 +66,12 @@ public enum ApiError {
   TOO_MANY_LEASES(
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: too many leases for this member's memory, revoke some or raise its memory limit"),
-  /// The answer alone takes more memory than all answers together may.
+  /// The response alone exceeds the memory budget for all responses.
   ANSWER_TOO_LARGE(
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: the response is too large for this member's memory; read the range"
           + " in pages with a limit, or use RangeStream"),
-  /// As above, of a request that has changed keys.
+  /// Like [#ANSWER_TOO_LARGE], for a request that has changed keys.
   ANSWER_LEFT_OUT(
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: the request was applied, but its response is too large for this"
@@ -120,10 +120,10 @@ public enum ApiError {
   NOT_ELECTION_LEADER(Status.Code.UNKNOWN, "election: not leader"),
   LEADER_FIELD_MISSING(Status.Code.UNKNOWN, "\"leader\" field must be provided"),
 
-  /// What the log takes from nobody.
+  /// The request is not a valid log entry.
   UNREADABLE(Status.Code.INVALID_ARGUMENT, "kvorum: the request cannot be encoded as a log entry"),
 
-  /// A command that members of before this version could not carry out.
+  /// The command needs a feature level that some members do not support.
   FEATURE_LEVEL_TOO_LOW(
       Status.Code.FAILED_PRECONDITION,
       "kvorum: the cluster has members of an older version that can't carry out this request");
@@ -151,7 +151,7 @@ public enum ApiError {
     return exception.getStatus();
   }
 
-  /// The error as a call ends with it. One for all calls: its stack trace means nothing.
+  /// Returns the exception to end a call with. It is shared, so its stack trace is meaningless.
   public StatusRuntimeException exception() {
     return exception;
   }

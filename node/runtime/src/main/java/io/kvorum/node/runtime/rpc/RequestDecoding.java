@@ -39,7 +39,7 @@ public final class RequestDecoding {
         });
   }
 
-  /// A request, or why it is none.
+  /// A decoded request, or why decoding failed.
   private sealed interface Read<Q> {
     record Message<Q>(Q message) implements Read<Q> {}
 
@@ -64,8 +64,7 @@ public final class RequestDecoding {
     }
   }
 
-  /// The call as the handler knows it. What the handler still says when the call has been ended for
-  /// it goes nowhere.
+  /// The call as the handler sees it. After a decoding failure, the handler's output is dropped.
   private static final class Call<Q, S> extends ServerCall<Q, S> {
     private final ServerCall<Read<Q>, S> outer;
     private final MethodDescriptor<Q, S> method;
@@ -147,7 +146,7 @@ public final class RequestDecoding {
       return ended || outer.isCancelled();
     }
 
-    /// etcd's words for a call with one request, and for a stream of them.
+    /// Fails the call with etcd's message, which differs for unary and streaming calls.
     void endUnreadable(String reason) {
       ended = true;
       boolean one = method.getType() == MethodDescriptor.MethodType.UNARY;

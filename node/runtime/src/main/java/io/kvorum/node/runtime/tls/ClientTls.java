@@ -16,18 +16,18 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 
-/// TLS towards a cluster that this member is only a client of.
+/// TLS for connections to a cluster in which this process is only a client.
 public final class ClientTls {
 
   private ClientTls() {}
 
-  /// A context for a proxy, which follows its files. A certificate that names a user is refused:
-  /// whoever comes through the proxy would be that user.
+  /// Returns a proxy's context, which reloads its files. A certificate that names a user is
+  /// rejected, because every client of the proxy would act as that user.
   public static SslContext ofProxy(DiscoveryConfig.Tls files) {
     return new ReloadingSslContext(renewed(files));
   }
 
-  /// The same for other protocols: as the files are whenever somebody asks.
+  /// Like [#ofProxy], as a JDK context for protocols other than gRPC.
   public static Supplier<SSLContext> contextOfProxy(DiscoveryConfig.Tls files) {
     TlsReloader renewed = renewed(files);
     return () -> ofJdk(renewed.get());
@@ -59,9 +59,9 @@ public final class ClientTls {
     }
   }
 
-  /// For other protocols, without a certificate to show.
+  /// Returns a JDK context without a client certificate.
   ///
-  /// @param authorities file with those who are trusted; empty: the JVM's
+  /// @param authorities the CA file; empty for the JVM's trust store
   public static SSLContext context(String authorities) {
     return ofJdk(of("--", new DiscoveryConfig.Tls("", "", authorities, false)));
   }
@@ -73,9 +73,9 @@ public final class ClientTls {
     throw new IllegalStateException("TLS is the JDK's here");
   }
 
-  /// A context for dialling.
+  /// Returns a client context.
   ///
-  /// @param flagPrefix what the names of its flags begin with
+  /// @param flagPrefix the prefix of its flags' names, for messages
   public static SslContext of(String flagPrefix, DiscoveryConfig.Tls files) {
     SslContextBuilder builder =
         GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);

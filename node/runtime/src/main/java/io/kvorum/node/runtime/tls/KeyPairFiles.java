@@ -11,7 +11,7 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A certificate chain and its key, read and compared.
+/// A certificate chain and its matching key.
 record KeyPairFiles(List<X509Certificate> chain, PrivateKey key) {
 
   private static final Logger LOG = LoggerFactory.getLogger(KeyPairFiles.class);
@@ -46,8 +46,8 @@ record KeyPairFiles(List<X509Certificate> chain, PrivateKey key) {
     }
   }
 
-  /// Who is shown it decides. After a loss of power the clock may be wrong for a while, and a
-  /// member that did not start would not be there when it is right again.
+  /// Only warns, and leaves the decision to the other side. After a power loss the clock may be
+  /// wrong for a while, and a member that refused to start would stay down.
   private void warnUnlessValid(String certificate) {
     Instant now = Instant.now();
     if (now.isAfter(leaf().getNotAfter().toInstant())) {

@@ -6,17 +6,17 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.LoggerFactory;
 
-/// The arithmetic of TLS in native code (AWS-LC): signatures, key Raft, hashes and AES-GCM.
+/// Native cryptography (AWS-LC) for TLS: signatures, key agreement, hashes and AES-GCM.
 ///
-/// The JDK's own is Java code, and slow until the optimising compiler has seen it. The protocol
-/// stays the JDK's, so the same peers are accepted with and without this.
+/// The JDK's implementation is slow until the JIT compiler has optimized it. The TLS protocol
+/// itself stays the JDK's, so the same peers are accepted with or without this.
 final class NativeCrypto {
 
   private static boolean tried;
 
   private NativeCrypto() {}
 
-  /// Makes it the JVM's first choice, where it can be loaded.
+  /// Makes it the JVM's preferred provider, if it can be loaded.
   static synchronized void prefer() {
     if (tried) {
       return;
@@ -25,7 +25,7 @@ final class NativeCrypto {
     var library = AmazonCorrettoCryptoProvider.INSTANCE;
     Throwable missing = library.getLoadingError();
     if (missing == null) {
-      // It tests itself in that pool; whoever uses it before would run the same tests again.
+      // Its self-tests run in this pool. Using it earlier would run them a second time.
       boolean _ = ForkJoinPool.commonPool().awaitQuiescence(1, TimeUnit.SECONDS);
       Security.insertProviderAt(library, 1);
     } else {

@@ -1,17 +1,16 @@
 package io.kvorum.node.runtime.tls;
 
-/// Netty's side of the JDK's TLS.
+/// Speeds up the loading of Netty's JDK TLS classes.
 ///
-/// When its classes are loaded, Netty makes contexts with the JVM's defaults, only to ask them what
-/// they can do. That reads every authority that the JVM trusts, which takes longer than all else
-/// that a member does about TLS when it starts.
+/// Their initializers create default contexts, only to query their capabilities. That reads the
+/// JVM's whole trust store, which takes longer than all other TLS setup at start.
 final class NettyTls {
 
   private static final String AUTHORITIES = "javax.net.ssl.trustStore";
 
   private NettyTls() {}
 
-  /// Loads them without the authorities. Contexts that are made later find them as ever.
+  /// Loads the classes with the trust store disabled. Later contexts use it as usual.
   static synchronized void load() {
     String before = System.getProperty(AUTHORITIES);
     System.setProperty(AUTHORITIES, "NONE");

@@ -11,8 +11,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// TLS of a process: towards clients, and towards peers. Files are read and checked when the
-/// process starts, so that a mistake in them is a line at the start and not a failing handshake.
+/// The client and peer TLS of a process. Files are read and checked at start, so that a mistake
+/// gives one clear error instead of failing handshakes.
 public final class NodeTls {
 
   private final @Nullable ServerTls clients;
@@ -31,17 +31,17 @@ public final class NodeTls {
         peers(withOwnPair(config.peerTls(), config, "peer", peerHosts(config))));
   }
 
-  /// For the listeners of a process that is no member; null when there is no certificate to show.
+  /// Returns the TLS for a proxy's listeners, or null if there is no certificate.
   ///
-  /// @param folder where it keeps a pair that it makes itself
-  /// @param hosts names and addresses of that pair
+  /// @param folder where a self-signed certificate is stored
+  /// @param hosts the names and addresses in that certificate
   public static @Nullable ServerTls listening(TlsFiles files, Path folder, List<String> hosts) {
     TlsFiles client = files.isSelfSigned() ? SelfSigned.within(folder, files, hosts) : files;
     var plane = new TlsContextFactory("--", client);
     return client.canListen() ? accepting(client, plane, plane::acceptingClients) : null;
   }
 
-  /// Certificates that the member makes itself stand where etcd puts them.
+  /// Generates a self-signed certificate if requested, at the same path as etcd.
   private static TlsFiles withOwnPair(
       TlsFiles files, NodeConfig config, String plane, List<String> hosts) {
     Path folder = config.dataDirectory().resolve("fixtures").resolve(plane);
@@ -64,12 +64,12 @@ public final class NodeTls {
         .toList();
   }
 
-  /// For listeners of clients; null when there is no certificate to show.
+  /// Returns the TLS for client listeners, or null if there is no certificate.
   public @Nullable ServerTls clients() {
     return clients;
   }
 
-  /// For links between members; empty when no file names a certificate or an authority.
+  /// Returns the TLS for peer connections, or empty if no certificate or CA file is set.
   public Optional<PeerTls> peers() {
     return peers;
   }

@@ -11,8 +11,8 @@ import javax.net.ssl.SSLSessionContext;
 
 /// A TLS context that asks for the current certificates with each new connection.
 public final class ReloadingSslContext extends SslContext {
-  /// What a member offers its peers for key Raft: the curves that [NativeCrypto] computes. Every
-  /// server of TLS 1.3 has the first (RFC 8446, 9.1).
+  /// The key agreement groups offered to peers: the curves that [NativeCrypto] implements. Every
+  /// TLS 1.3 server supports the first (RFC 8446, 9.1).
   private static final String[] OFFERED_GROUPS = {"secp256r1", "secp384r1", "secp521r1"};
 
   private final Supplier<SslContext> current;

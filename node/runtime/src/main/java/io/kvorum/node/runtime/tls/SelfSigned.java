@@ -19,9 +19,8 @@ import java.time.ZonedDateTime;
 import java.util.List;
 import javax.security.auth.x500.X500Principal;
 
-/// A key and a certificate that a member makes for itself (`--auto-tls`, `--peer-auto-tls`). They
-/// encrypt and prove nothing about who is there. They stay in the data directory, so that a restart
-/// shows the same certificate.
+/// A self-signed certificate and key (`--auto-tls`, `--peer-auto-tls`). They provide encryption but
+/// no authentication. They are stored in the data directory, so they survive a restart.
 final class SelfSigned {
 
   private static final String CERTIFICATE = "cert.pem";
@@ -29,10 +28,10 @@ final class SelfSigned {
 
   private SelfSigned() {}
 
-  /// The plane's files with a pair of its own in the folder; the one that is there if it is valid
-  /// still, else a new one.
+  /// Returns the TLS files with the self-signed pair in the folder. It generates a new pair unless
+  /// a valid one exists.
   ///
-  /// @param hosts names and addresses that the certificate carries
+  /// @param hosts the names and addresses in the certificate
   static TlsFiles within(Path folder, TlsFiles files, List<String> hosts) {
     Path certificate = folder.resolve(CERTIFICATE);
     Path key = folder.resolve(KEY);
@@ -72,7 +71,7 @@ final class SelfSigned {
             now.minusMinutes(1).toInstant(),
             now.plusYears(years).toInstant());
     String certificate = new CertificateIssuer(name, pair.getPrivate()).leaf(subject, hosts);
-    // The key first: a certificate without its key would look like a pair that was damaged.
+    // Write the key first: a certificate without its key would look like a damaged pair.
     Path key = folder.resolve(KEY);
     Files.deleteIfExists(folder.resolve(CERTIFICATE));
     Files.deleteIfExists(key);

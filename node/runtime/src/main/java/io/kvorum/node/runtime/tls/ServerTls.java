@@ -14,11 +14,10 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/// TLS of listeners: what they show, and who may stay when the handshake is over.
+/// The TLS of listeners: their context, and a check of the client after the handshake.
 ///
-/// The handshake alone does not decide: of a client that resumes an earlier session the JDK asks
-/// nothing, so a certificate that was revoked meanwhile, or has expired, would go on for as long as
-/// the session may be resumed.
+/// The handshake is not enough, because the JDK does not verify a client that resumes a session. A
+/// revoked or expired certificate would keep working as long as its session can be resumed.
 public final class ServerTls {
 
   private final Supplier<SslContext> contexts;
@@ -31,20 +30,20 @@ public final class ServerTls {
     this.requireCertificate = requireCertificate;
   }
 
-  /// For the next connection.
+  /// Returns the context for the next connection.
   public SslContext context() {
     return contexts.get();
   }
 
-  /// Whether nobody is served without a certificate.
+  /// Whether clients must present a certificate.
   public boolean requiresCertificate() {
     return requireCertificate;
   }
 
-  /// Why a connection whose handshake is over must not be served; null when it may. The log has it,
-  /// too.
+  /// Checks a connection after its handshake. Logs and returns the reason to reject it, or returns
+  /// null.
   ///
-  /// @param remote the address it came from
+  /// @param remote the client's address
   public @Nullable String refusal(SSLSession session, @Nullable SocketAddress remote) {
     String refusal = refusal(session);
     if (refusal != null) {
@@ -53,8 +52,7 @@ public final class ServerTls {
     return refusal;
   }
 
-  /// Notes a handshake that failed. A client that just went away, as port scans and probes do, is
-  /// none.
+  /// Records a failed handshake. A plain disconnect, as from port scans and probes, is ignored.
   public static void failed(@Nullable SocketAddress remote, Throwable cause) {
     if (!(cause instanceof ClosedChannelException)) {
       RefusalLog.CONNECTIONS.note(remote, String.valueOf(cause.getMessage()));

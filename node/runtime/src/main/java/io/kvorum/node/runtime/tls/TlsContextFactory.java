@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// TLS on one plane, made from its files.
+/// Builds the TLS contexts for clients or for peers from their files.
 final class TlsContextFactory {
 
-  /// The server's order decides. HTTP/2 serves everybody who offers it, and gRPC clients behind
-  /// proxies need it that offer HTTP/1.1 as well.
+  /// The ALPN protocols; the server's order decides. HTTP/2 comes first, because gRPC clients
+  /// behind proxies may also offer HTTP/1.1.
   private static final List<String> CLIENT_PORT =
       List.of(ApplicationProtocolNames.HTTP_2, ApplicationProtocolNames.HTTP_1_1);
 
@@ -39,23 +39,23 @@ final class TlsContextFactory {
   private final String flagPrefix;
   private final TlsFiles files;
 
-  /// @param flagPrefix what the names of this plane's flags begin with: `--` or `--peer-`
+  /// @param flagPrefix the prefix of the flags' names: `--` or `--peer-`
   TlsContextFactory(String flagPrefix, TlsFiles files) {
     this.flagPrefix = flagPrefix;
     this.files = files;
   }
 
-  /// A context for a port that serves HTTP beside gRPC.
+  /// Returns a context for a port that serves both gRPC and HTTP.
   SslContext acceptingClients() {
     return accepting(CLIENT_PORT);
   }
 
-  /// A context for a port that serves gRPC alone.
+  /// Returns a context for a gRPC-only port.
   SslContext acceptingPeers() {
     return accepting(GRPC_ONLY);
   }
 
-  /// What is asked of those who connect.
+  /// Returns the rules for the other side's certificate.
   CertificateRules rules() {
     return new CertificateRules(
         files.revocations(), files.allowedCommonNames(), files.allowedHostnames());
@@ -138,8 +138,8 @@ final class TlsContextFactory {
     return versions;
   }
 
-  /// The chosen suites, and those of TLS 1.3, which cannot be chosen; null means the JVM's. Guides
-  /// name some that the JVM has no more: they are left out.
+  /// Returns the configured suites plus those of TLS 1.3, which are not configurable, or null for
+  /// the JVM's defaults. Suites that the JVM has dropped, but guides still list, are skipped.
   private @Nullable Iterable<String> cipherSuites() {
     if (files.cipherSuites().isEmpty()) {
       return null;

@@ -12,13 +12,13 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A TLS context that follows its files: a renewed certificate is used by the next connection,
-/// without a restart. Files that are broken for the moment are passed over.
+/// A TLS context that reloads its files, so the next connection uses a renewed certificate without
+/// a restart. While the files are invalid, the previous context stays in use.
 final class TlsReloader implements Supplier<SslContext> {
 
   private static final Logger log = LoggerFactory.getLogger("tls");
 
-  /// How often files are looked at, at most: a flood of connections reads no files.
+  /// The minimum interval between file checks, so that a flood of connections causes no file I/O.
   private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final List<Path> files;
@@ -27,7 +27,7 @@ final class TlsReloader implements Supplier<SslContext> {
   private List<Object> state;
   private long lookedNanos;
 
-  /// @param files the paths that were named; empty texts are skipped
+  /// @param files the configured paths; empty ones are skipped
   TlsReloader(List<String> files, Supplier<SslContext> source) {
     this.files = files.stream().filter(file -> !file.isEmpty()).map(Path::of).toList();
     this.source = source;
@@ -61,7 +61,7 @@ final class TlsReloader implements Supplier<SslContext> {
     }
   }
 
-  /// What tells a file from the one that was there before; a missing file is a state too.
+  /// Returns a fingerprint of the files, to detect changes. A missing file has one too.
   private List<Object> look() {
     var seen = new ArrayList<Object>();
     for (Path file : files) {
