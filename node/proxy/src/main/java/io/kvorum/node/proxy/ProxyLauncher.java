@@ -25,7 +25,7 @@ public final class ProxyLauncher {
 
   private ProxyLauncher() {}
 
-  /// Does what the command line asks for; the returned code is the process's.
+  /// Runs the command line and returns the exit code of the process.
   public static ExitCode run(List<String> arguments) {
     try {
       return switch (ProxyConfigReader.read(arguments)) {

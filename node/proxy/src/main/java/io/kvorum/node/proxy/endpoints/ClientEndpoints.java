@@ -30,15 +30,15 @@ public final class ClientEndpoints {
 
   private ClientEndpoints() {}
 
-  /// An endpoint and how it is preferred.
+  /// An endpoint with its SRV priority and weight.
   ///
   /// @param priority the lowest comes first
-  /// @param weight how often it is taken among equals
+  /// @param weight its share among endpoints of equal priority
   public record Preferred(Endpoint endpoint, int priority, int weight) {}
 
-  /// Finds them.
+  /// Finds the endpoints.
   ///
-  /// @param authorities file with those that sign members' certificates; empty: the JVM's
+  /// @param authorities the CA file for the members' certificates; empty for the JVM's trust store
   public static List<Preferred> find(ProxyConfig.Members members, String authorities) {
     if (members.domain().isEmpty()) {
       return listed(members.listed());
@@ -88,7 +88,7 @@ public final class ClientEndpoints {
     return proven;
   }
 
-  /// Shakes hands with a member, whose certificate must be the domain's.
+  /// Checks by a TLS handshake that a member has a certificate for the domain.
   private static boolean isProven(Endpoint endpoint, String domain, SSLContext context) {
     try (var plain = new Socket()) {
       plain.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), HANDSHAKE_MILLIS);

@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 /// The request headers that make a member treat callers differently. The proxy shares work only
 /// between calls with equal credentials.
 ///
-/// @param token of a user who has signed in; null: nobody has
-/// @param authorization the same in another header, as JSON clients send it
-/// @param leader whether the call must end when there is no leader; as it was sent
+/// @param token the auth token; null for an anonymous caller
+/// @param authorization the token in the header that JSON clients use
+/// @param leader the raw `hasleader` header, which makes a call fail without a leader
 record CallerCredentials(
     @Nullable String token, @Nullable String authorization, @Nullable String leader) {
 
@@ -24,12 +24,12 @@ record CallerCredentials(
         headers.get(TOKEN), headers.get(AUTHORIZATION), headers.get(HAS_LEADER));
   }
 
-  /// Whether the caller says who it is.
+  /// Whether the caller sent a token.
   boolean isNamed() {
     return token != null || authorization != null;
   }
 
-  /// Headers of a call on behalf of this identity.
+  /// Returns the headers for a call with these credentials.
   Metadata headers() {
     var headers = new Metadata();
     put(headers, TOKEN, token);

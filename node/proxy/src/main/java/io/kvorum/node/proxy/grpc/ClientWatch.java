@@ -19,26 +19,26 @@ final class ClientWatch {
   private byte[] idField = RawMessage.NOTHING;
   private Place place = new Place.Opening();
 
-  /// The client has been told that it watches.
+  /// Whether the client has received its `created` response.
   private boolean announced;
 
-  /// Everything that the client wants has been sent to it up to here.
+  /// The client has received all its events up to this revision.
   private long through;
 
-  /// The newest revision of the store that it has been told of; less than `through` when it is to
-  /// begin in the future.
+  /// The newest store revision that this watch has seen. It is less than `through` if the watch
+  /// starts in the future.
   private long newest;
 
-  /// Parts of a revision have been sent, and others are to come.
+  /// Whether some fragments of a revision were sent, and more will follow.
   private boolean amidFragments;
 
-  /// Which one, then.
+  /// The revision that is being sent in fragments.
   private long partRevision;
 
-  /// A member has refused to let others share it.
+  /// Whether a member refused the shared watch, so that this one stays on its own.
   private boolean alone;
 
-  /// What watches must have in common to share one: who asks, and for what, whatever the revision.
+  /// The key for sharing: equal credentials and an equal request, ignoring the start revision.
   record Kind(CallerCredentials identity, ByteString request) {
     static Kind of(CallerCredentials identity, WatchCreateRequest request) {
       return new Kind(
@@ -54,7 +54,7 @@ final class ClientWatch {
 
   /// Where events come from.
   sealed interface Place {
-    /// A member has been asked and has not answered.
+    /// The watch is waiting to be opened on a member.
     record Opening() implements Place {}
 
     /// A watch of its own.
@@ -62,7 +62,7 @@ final class ClientWatch {
 
     record Shared(SharedWatch sharedWatch) implements Place {}
 
-    /// Nowhere, until the client takes more.
+    /// Paused until the client has room.
     record Waiting() implements Place {}
 
     record Ended() implements Place {}
@@ -118,12 +118,12 @@ final class ClientWatch {
     alone = true;
   }
 
-  /// The request by which a member goes on where the client stands.
+  /// Returns the request that resumes the watch at the client's position.
   WatchCreateRequest continued() {
     return announced ? request.toBuilder().setStartRevision(through + 1).build() : request;
   }
 
-  /// A member has opened its own watch.
+  /// Records that a member has created this watch.
   void opened(long revision) {
     heard(revision);
     if (!announced) {
@@ -131,28 +131,27 @@ final class ClientWatch {
     }
   }
 
-  /// A member has told of its newest revision. A watch that was opened long ago may have far to go
-  /// all the same.
+  /// Records a member's current revision. The watch may still be far behind it.
   void heard(long revision) {
     newest = Math.max(newest, revision);
   }
 
-  /// The client knows it by an id from now on.
+  /// Assigns the id that the client sees.
   void announce(long given) {
     announced = true;
     id = given;
     idField = WatchReply.id(given);
   }
 
-  /// An answer with this watch's id.
+  /// Returns a response with this watch's id.
   RawMessage addressed(WatchReply reply) {
     return reply.to(idField);
   }
 
-  /// The client was sent events.
+  /// Records that events were sent to the client.
   ///
-  /// @param last the revision of the last one
-  /// @param more whether parts of it are still to come
+  /// @param last the revision of the last event
+  /// @param more whether more fragments of it follow
   void sent(long last, boolean more) {
     amidFragments = more;
     partRevision = last;
@@ -162,12 +161,12 @@ final class ClientWatch {
     }
   }
 
-  /// The revision of which parts have been sent is complete, without events in its last part.
+  /// Completes a fragmented revision whose last fragment has no events.
   void completed() {
     sent(partRevision, false);
   }
 
-  /// There is nothing more to be sent up to a revision.
+  /// Records that there are no more events up to a revision.
   void reached(long revision) {
     heard(revision);
     through = Math.max(through, revision);
@@ -178,8 +177,8 @@ final class ClientWatch {
     return Math.min(through, newest) + 1;
   }
 
-  /// Whether what lies between it and the newest revision is little enough for a shared watch,
-  /// which reads as fast as it can.
+  /// Whether the watch is close enough to the newest revision to start a shared watch, which reads
+  /// without back pressure.
   boolean isNearlyCurrent(long gap) {
     return newest - through <= gap;
   }

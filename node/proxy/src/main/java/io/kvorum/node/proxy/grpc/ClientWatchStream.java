@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// therefore costs only gRPC's buffer and one message.
 final class ClientWatchStream implements MemberWatchStream.Owner {
 
-  /// Requests that may wait for the member to answer what came before them.
+  /// The limit of requests that wait for the member to answer earlier ones.
   private static final int MAX_UNANSWERED = 256;
 
   private static final long NO_WATCH = -1;
@@ -39,12 +39,12 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private final CallerCredentials identity;
   private final TreeMap<Long, ClientWatch> watches = new TreeMap<>();
 
-  /// Those that lag in their shared watches, and those that the shared watches have let go.
+  /// The watches that lag in their shared watch. `waiting` has those that were detached from it.
   private final Set<ClientWatch> lagging = new LinkedHashSet<>();
 
   private final Set<ClientWatch> waiting = new LinkedHashSet<>();
 
-  /// What the client has asked for and the member has not answered, and what stands behind it.
+  /// The unanswered create requests, and the requests queued after them.
   private final ArrayDeque<Asked> asked = new ArrayDeque<>();
 
   private final ReconnectPolicy losses = new ReconnectPolicy();
@@ -58,7 +58,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private ResponseHeader header = ResponseHeader.getDefaultInstance();
   private final ProgressRequests progress = new ProgressRequests(this);
 
-  /// A request that keeps its place behind creations that are not answered yet.
+  /// A request that must stay in order with unanswered create requests.
   private sealed interface Asked {
     record Creation(ClientWatch watch) implements Asked {}
 
@@ -133,7 +133,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     }
   }
 
-  /// A creation was answered: what stood behind it has its turn.
+  /// Serves the requests that were queued behind a create request that is now answered.
   private void answeredCreation() {
     asked.poll();
     while (!ended && !asked.isEmpty() && !(asked.peek() instanceof Asked.Creation)) {
@@ -154,7 +154,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     }
   }
 
-  /// The client takes more.
+  /// Called when the client has room again.
   void ready() {
     if (ended) {
       return;
@@ -181,7 +181,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     progress.goOn();
   }
 
-  /// The client has left, or its call is over.
+  /// Cleans up after the client disconnects or the call ends.
   void left() {
     if (!ended) {
       ended = true;
@@ -220,7 +220,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     }
   }
 
-  /// Takes a watch from wherever its events come from.
+  /// Detaches a watch from its source of events.
   private void detach(ClientWatch watch) {
     Place place = watch.place();
     watch.setPlace(new Place.Ended());
@@ -320,7 +320,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     progress.goOn();
   }
 
-  /// What a member says about one watch on the own stream.
+  /// Handles a member's responses for one watch on the own stream.
   private final class OnOwnStream implements Heard {
     private final ClientWatch watch;
 
@@ -363,7 +363,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     public void refused(WatchReply reply) {
       hear(reply.message().getHeader());
       if (watch.isAnnounced()) {
-        // It was admitted once: what changed since is for the client to find out.
+        // The watch was accepted earlier. The client learns what changed when it reconnects.
         end(SharedWatches.LOST, new Metadata());
         return;
       }
@@ -410,7 +410,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
 
   // ---- The shared watches
 
-  /// From now on a watch gets its events from a shared watch.
+  /// Moves a watch to a shared watch.
   void shares(ClientWatch watch, SharedWatch sharedWatch) {
     if (watch.place() instanceof Place.Own(MemberWatch own) && ownStream != null) {
       ownStream.cancel(own);
@@ -421,7 +421,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     maybeCloseOwnStream();
   }
 
-  /// Whether the client takes events now.
+  /// Whether the client has room for events.
   boolean takesEvents() {
     return client.isReady();
   }
@@ -432,17 +432,16 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     watch.sent(newest, more);
   }
 
-  /// Its shared watch keeps for a watch what the client does not take now.
+  /// Records that a watch lags. Its shared watch buffers the events until the client has room.
   void lags(ClientWatch watch) {
     lagging.add(watch);
     progress.disturb();
   }
 
-  /// A shared watch lets a watch go whose client has not taken what it told: it waits for its
-  /// client.
+  /// Pauses a watch that its shared watch has detached, until the client has room.
   void leaves(ClientWatch watch) {
     if (watch.isAmidFragments()) {
-      // A member may part the revision differently when it is asked again.
+      // A member may fragment the revision differently the next time.
       end(
           Status.UNAVAILABLE.withDescription(
               "the client reads too slowly for a revision of this size"),
@@ -463,7 +462,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     }
   }
 
-  /// A shared watch has told everything up to a revision.
+  /// Handles a shared watch's progress notification.
   void progressed(ClientWatch watch, WatchReply reply, long revision) {
     if (revision >= watch.through()) {
       watch.reached(revision);
@@ -473,7 +472,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     }
   }
 
-  /// A member has ended a watch.
+  /// Handles a member's cancellation of a watch.
   void ended(ClientWatch watch, WatchReply reply) {
     hear(reply.message().getHeader());
     watches.remove(watch.id());
@@ -483,12 +482,12 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     maybeCloseOwnStream();
   }
 
-  /// All shared watches of this identity have told everything up to a revision.
+  /// Called when all shared watches of these credentials have reached a revision.
   void sharedReached(ResponseHeader reached) {
     progress.sharedReached(reached);
   }
 
-  /// What was asked of the shared watches will not be answered.
+  /// Repeats a progress request that the shared watches will not answer.
   void askAgain() {
     progress.disturb();
     progress.goOn();
@@ -527,7 +526,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
 
   // ---- For progress requests
 
-  /// Whether no watch is being opened, waits for its client, or lags.
+  /// Whether no watch is opening, paused or lagging.
   boolean isSettled() {
     return !ended
         && !pausing

@@ -23,7 +23,7 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
   private final MethodDescriptor<RawMessage, RawMessage> method;
   private final Function<Metadata, MessageRewriter> rewriting;
 
-  /// @param rewriting what happens to the messages of a call, by its headers
+  /// @param rewriting picks the rewriter for a call, by its headers
   ForwardingHandler(
       Channel members,
       MethodDescriptor<RawMessage, RawMessage> method,
@@ -40,20 +40,20 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
     return new Call(call, headers, rewriting.apply(headers));
   }
 
-  /// One call. The client's half is heard on its event loop, the member's on another one.
+  /// One call. The client's events and the member's events arrive on different event loops.
   private final class Call extends ServerCall.Listener<RawMessage> {
     private final ServerCall<RawMessage, RawMessage> client;
     private final Metadata headers;
     private final MessageRewriter rewriting;
     private @Nullable ClientCall<RawMessage, RawMessage> member;
 
-    /// The client has been told the outcome, or has left.
+    /// Whether the call is closed or cancelled.
     private final AtomicBoolean over = new AtomicBoolean();
 
-    /// A request was passed on, and no further one is read until the member takes more.
+    /// Whether reading the next request waits until the member has room.
     private final AtomicBoolean requestAwaited = new AtomicBoolean();
 
-    /// The same of the member's answers.
+    /// Whether reading the next response waits until the client has room.
     private final AtomicBoolean answerAwaited = new AtomicBoolean();
 
     Call(ServerCall<RawMessage, RawMessage> client, Metadata headers, MessageRewriter rewriting) {
@@ -62,7 +62,7 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
       this.rewriting = rewriting;
     }
 
-    /// A member is asked when there is something to ask.
+    /// Returns the call to the member, which starts on first use.
     private ClientCall<RawMessage, RawMessage> member() {
       ClientCall<RawMessage, RawMessage> open = member;
       if (open == null) {
@@ -152,7 +152,7 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
       }
     }
 
-    /// The member's half.
+    /// Receives the member's responses.
     private final class Answers extends ClientCall.Listener<RawMessage> {
       private final ClientCall<RawMessage, RawMessage> open;
 

@@ -29,14 +29,14 @@ public final class GrpcProxy implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(GrpcProxy.class);
 
-  /// How long calls may go on that are open when the proxy stops.
+  /// The grace period for open calls when the proxy stops.
   private static final long DRAIN_MILLIS = 2_000;
 
   private final EventLoops loops = EventLoops.start("proxy-io");
   private final Upstream upstream;
   private final Ports ports;
 
-  /// Closes what runs beside the ports.
+  /// The close actions of background tasks.
   private final List<Runnable> companions = new ArrayList<>();
 
   GrpcProxy(ProxyConfig.GrpcProxy config, LongSupplier nanoTime) {
@@ -88,12 +88,12 @@ public final class GrpcProxy implements AutoCloseable {
         .log("gRPC proxy: serving clients");
   }
 
-  /// Opens its ports.
+  /// Starts the proxy and opens its ports.
   public static GrpcProxy start(ProxyConfig.GrpcProxy config) {
     return new GrpcProxy(config, System::nanoTime);
   }
 
-  /// The methods that are more than forwarded.
+  /// Returns the handlers of the methods that the proxy serves itself.
   private static Map<String, ServerCallHandler<RawMessage, RawMessage>> own(
       ProxyConfig.GrpcProxy config, MemberWatchStream.Means means) {
     var own = new HashMap<String, ServerCallHandler<RawMessage, RawMessage>>();

@@ -13,7 +13,7 @@ import java.util.Map;
 /// renewal; see [KeepAliveQueue]. It runs on the hub thread.
 final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> {
 
-  /// Renewals that a client may have open at a time; it is not read beyond.
+  /// The limit of pending renewals per client. Beyond it, the client's stream is not read.
   private static final int MAX_OPEN = 1_024;
 
   private final MemberWatchStream.Means means;
@@ -118,7 +118,7 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
       maybeEnd();
     }
 
-    /// The client asks for no more; what it has asked for is still answered.
+    /// Handles a half-close. Pending renewals are still answered.
     void finished() {
       finished = true;
       maybeEnd();
@@ -134,7 +134,7 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
       ended = true;
     }
 
-    /// Nobody hears the answers any more.
+    /// Whether the stream has ended, so that responses are useless.
     boolean isEnded() {
       return ended;
     }

@@ -28,24 +28,24 @@ import org.jspecify.annotations.Nullable;
 /// comes in time, the waiting clients' streams fail, so that they retry.
 final class KeepAliveQueue implements KeepAliveStream.Owner {
 
-  /// The moment: a fraction of the shortest time to live that a member grants.
+  /// The minimum interval between renewals of a lease: a fraction of the shortest TTL.
   private static final long MOMENT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /// Renewals under way at a time. At a millisecond each that is a hundred thousand in a second.
+  /// The limit of renewals in flight. At a millisecond each, it allows about 100,000 per second.
   private static final int MAX_STREAMS = 128;
 
-  /// Streams that stay open without a renewal under way: a burst opens what it needs.
+  /// The limit of idle streams. A burst opens more as needed.
   private static final int MAX_IDLE = 32;
 
-  /// What is good time: more than the five seconds for which a member waits for its leader, before
-  /// it answers with an error that says more than ours. Clients that renew only once take ours as
-  /// final.
+  /// The timeout of a renewal. It exceeds the five seconds that a member waits for its leader, so
+  /// that the member's more specific error arrives first. Clients that renew only once treat ours
+  /// as final.
   private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(7);
 
-  /// How often somebody looks for those that are too old.
+  /// How often renewals are checked for timeouts.
   private static final long LOOK_MILLIS = 250;
 
-  /// How long no stream is opened when one was lost: there may be no member at all.
+  /// The pause before a new stream is opened after a loss. There may be no member at all.
   private static final long RETRY_MILLIS = 100;
 
   private final MemberWatchStream.Means means;
@@ -53,27 +53,27 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   private final Consumer<KeepAliveQueue> closed;
   private final Map<Long, Lease> leases = new HashMap<>();
 
-  /// Those to be answered, the oldest first.
+  /// The unanswered renewals, oldest first.
   private final Set<Renewal> open = new LinkedHashSet<>();
 
-  /// Those of them for which there is no stream yet.
+  /// The unanswered renewals that have no stream yet.
   private final ArrayDeque<Renewal> queue = new ArrayDeque<>();
 
   private final Map<KeepAliveStream, Renewal> busy = new LinkedHashMap<>();
 
-  /// Those without a renewal under way, the last used first: the others come to be closed.
+  /// The idle streams, most recently used first, so that surplus ones get closed.
   private final ArrayDeque<KeepAliveStream> idle = new ArrayDeque<>();
 
   private boolean looking;
   private boolean pausing;
 
-  /// One lease that somebody renews, or has renewed a moment ago.
+  /// A lease that is being renewed, or was renewed within the interval.
   ///
-  /// Invariant: a renewal is open, or the end of the moment is awaited.
+  /// Invariant: it has an open renewal, or waits for the interval to end.
   private static final class Lease {
     private final long id;
 
-    /// Those who wait for the next renewal, each as often as it has asked.
+    /// The clients that wait for the next renewal, once per request.
     private List<Client> next = new ArrayList<>();
 
     private long sentNanos;
@@ -83,15 +83,15 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
     }
   }
 
-  /// One renewal, for all who asked before it went out.
+  /// One renewal, shared by all requests that arrived before it was sent.
   private static final class Renewal {
     private final Lease lease;
     private final List<Client> asked;
 
-    /// The stream that it is under way on, if it is.
+    /// The stream that carries it; null while it is queued.
     private @Nullable KeepAliveStream stream;
 
-    /// Why it was not answered, when it was tried before.
+    /// Why the previous attempt failed, if there was one.
     private @Nullable Status loss;
 
     Renewal(Lease lease, List<Client> asked) {
@@ -104,7 +104,7 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
     }
   }
 
-  /// @param closed told when nobody renews any more
+  /// @param closed called when no leases are left
   KeepAliveQueue(
       MemberWatchStream.Means means, CallerCredentials identity, Consumer<KeepAliveQueue> closed) {
     this.means = means;
@@ -162,7 +162,7 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   public void answered(KeepAliveStream stream, long lease, byte[] bytes) {
     Renewal renewal = busy.get(stream);
     if (renewal == null || renewal.lease.id != lease) {
-      // Nobody has asked for that; what was asked for may still come.
+      // An unexpected response. The expected one may still come.
       return;
     }
     busy.remove(stream);
@@ -173,7 +173,7 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
     maybeClose();
   }
 
-  /// It was answered, or will not be. The lease stays until the moment is over.
+  /// Finishes a renewal, successful or not. The lease stays until the interval ends.
   private void close(Renewal renewal) {
     open.remove(renewal);
     long pause = renewal.lease.sentNanos + MOMENT_NANOS - means.nanoTime().getAsLong();
@@ -190,8 +190,8 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
     }
   }
 
-  /// Those who were refused are told as if the member had ended their streams; otherwise another
-  /// member is asked.
+  /// Retries on another member if this one was lost. If it rejected the call, the waiting clients
+  /// get its status.
   @Override
   public void lost(KeepAliveStream stream, Status status, Metadata trailers) {
     idle.remove(stream);
@@ -224,14 +224,14 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   private void fail(Renewal renewal, Status status, Metadata trailers) {
     close(renewal);
     for (Client client : new LinkedHashSet<>(renewal.asked)) {
-      // gRPC writes into what it is given.
+      // Copy the trailers, because gRPC modifies them.
       var own = new Metadata();
       own.merge(trailers);
       client.end(status, own);
     }
   }
 
-  // ---- Those that are too old
+  // ---- Timeouts
 
   private void maybeLook() {
     if (!looking && !open.isEmpty()) {
@@ -253,7 +253,7 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
     maybeLook();
   }
 
-  /// Its stream goes as well: the member would answer nothing else there before.
+  /// Fails a renewal that timed out. Its stream is closed too, because the member answers in order.
   private void giveUp(Renewal renewal) {
     queue.remove(renewal);
     if (renewal.stream != null) {
@@ -268,7 +268,7 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
         new Metadata());
   }
 
-  // ---- The end
+  // ---- Closing
 
   private void maybeClose() {
     int staying = leases.isEmpty() ? 0 : MAX_IDLE;

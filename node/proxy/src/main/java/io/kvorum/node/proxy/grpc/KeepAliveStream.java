@@ -17,14 +17,14 @@ final class KeepAliveStream {
   private final Owner owner;
   private boolean over;
 
-  /// Who has the stream.
+  /// Receives the stream's events.
   interface Owner {
-    /// The lease that is under way on it was renewed, or is gone.
+    /// The member has answered the renewal; the lease may have expired.
     ///
-    /// @param bytes what the member says of it
+    /// @param bytes the member's response
     void answered(KeepAliveStream stream, long lease, byte[] bytes);
 
-    /// The member has ended it, or the way there is lost.
+    /// The member has ended the stream, or the connection is lost.
     void lost(KeepAliveStream stream, Status status, Metadata trailers);
   }
 
@@ -45,13 +45,13 @@ final class KeepAliveStream {
         RawMessage.of(LeaseKeepAliveRequest.newBuilder().setID(lease).build().toByteArray()));
   }
 
-  /// Ends it; nothing of it is heard any more.
+  /// Closes the stream. The owner gets no more events.
   void close(String why) {
     over = true;
     call.cancel(why, null);
   }
 
-  /// What the member says, on the hub's thread.
+  /// Receives the member's responses, on the hub thread.
   private final class Answers extends ClientCall.Listener<RawMessage> {
     @Override
     public void onMessage(RawMessage raw) {

@@ -155,7 +155,7 @@ final class KeyCalls {
                 operation.getRequestDeleteRange().getKey(),
                 operation.getRequestDeleteRange().getRangeEnd(),
                 answer.getHeader());
-        // Which of its branches was taken stands deeper in the answer than is worth looking.
+        // A nested transaction clears the cache. Finding its branch is not worth the effort.
         case REQUEST_TXN -> cache.written(answer.getHeader().getRevision());
         case REQUEST_RANGE, REQUEST_NOT_SET -> {}
       }
@@ -170,14 +170,14 @@ final class KeyCalls {
     }
   }
 
-  /// How messages of a kind are read, and changed within the namespace.
+  /// The parser of a message type, and its rewrite for the namespace.
   private record Codec<M extends Message>(Parser<M> parser, UnaryOperator<M> change) {
     M read(RawMessage raw) throws InvalidProtocolBufferException {
       return parser.parseFrom(raw.bytes());
     }
   }
 
-  /// A call whose messages are looked into.
+  /// A call whose messages are parsed.
   private final class Rewritten<Q extends Message, S extends Message> implements MessageRewriter {
     private final Codec<Q> requests;
     private final Codec<S> answers;
@@ -207,14 +207,14 @@ final class KeyCalls {
     }
   }
 
-  /// A range.
+  /// A range call that may use the cache.
   private final class CachedRange implements MessageRewriter {
     private final boolean mayBeKept;
     private final RangeCache.Asked asked = cache.asked();
     private @Nullable ByteString key;
     private @Nullable RawMessage known;
 
-    /// Who insists on a leader asks a member whether there is one.
+    /// A call that requires a leader bypasses the cache, because only a member can check that.
     CachedRange(CallerCredentials identity) {
       this.mayBeKept = !identity.isNamed() && identity.leader() == null;
     }
@@ -248,7 +248,7 @@ final class KeyCalls {
       return seen;
     }
 
-    /// The header alone: there may be many keys behind it.
+    /// Parses only the header, because many keys may follow it.
     private static ResponseHeader header(RawMessage raw) throws InvalidProtocolBufferException {
       try {
         CodedInputStream in = CodedInputStream.newInstance(raw.bytes());
@@ -263,7 +263,7 @@ final class KeyCalls {
     }
   }
 
-  /// A call behind which nothing that was kept may be given to anybody.
+  /// A call that clears the whole cache when its response arrives.
   private final class ClearingCache implements MessageRewriter {
     private final MessageRewriter rewriting;
 

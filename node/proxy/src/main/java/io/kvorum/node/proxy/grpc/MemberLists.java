@@ -61,7 +61,7 @@ final class MemberLists implements ServerCallHandler<RawMessage, RawMessage> {
     };
   }
 
-  /// The name of this machine, by which etcd's proxies go, too.
+  /// Returns this machine's host name, which etcd's proxies also use as their name.
   static String hostname() {
     try {
       return InetAddress.getLocalHost().getHostName();
@@ -121,7 +121,7 @@ final class MemberLists implements ServerCallHandler<RawMessage, RawMessage> {
     return answer.getMembersCount() == 0 ? alone(range.getHeader()) : answer.build();
   }
 
-  /// What a proxy wrote when it registered; empty if that was something else.
+  /// Parses a proxy's registration. Returns empty if the value is something else.
   private static Optional<Member> member(ByteString value) {
     try {
       JsonElement update = JsonParser.parseString(value.toStringUtf8());
@@ -143,7 +143,7 @@ final class MemberLists implements ServerCallHandler<RawMessage, RawMessage> {
     throw new JsonParseException("no text " + name);
   }
 
-  /// What stands behind the key of a registered proxy, as etcd's clients read it.
+  /// Returns a proxy's registration, in the format that etcd's clients read.
   static String value(String advertised) {
     var about = new JsonObject();
     about.addProperty("name", hostname());

@@ -15,7 +15,7 @@ final class MemberResolver extends NameResolverProvider {
 
   static final String SCHEME = "kvorum-members";
 
-  /// Above the JDK's resolver, which takes every scheme that nobody else does.
+  /// Above the default DNS resolver, which takes all unclaimed schemes.
   private static final int PRIORITY = 5;
 
   private volatile List<Endpoint> endpoints;
@@ -29,7 +29,7 @@ final class MemberResolver extends NameResolverProvider {
     return endpoints;
   }
 
-  /// From now on these are the members.
+  /// Replaces the member list.
   void follow(List<Endpoint> others) {
     endpoints = List.copyOf(others);
     HostNameResolver open = resolver;

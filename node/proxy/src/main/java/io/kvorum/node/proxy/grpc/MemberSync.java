@@ -63,7 +63,7 @@ final class MemberSync implements AutoCloseable {
     }
   }
 
-  /// Where members serve clients that are no learners, by the way the proxy goes.
+  /// Returns the voters' client URLs that have the proxy's scheme.
   private List<Endpoint> endpoints(List<Member> members) {
     var endpoints = new ArrayList<Endpoint>();
     for (Member member : members) {

@@ -32,12 +32,12 @@ final class MemberWatchStream {
   private final Map<Long, MemberWatch> watches = new HashMap<>();
   private boolean closed;
 
-  /// Somebody waits to hear how far events have come, and the member has not been asked.
+  /// Whether a progress request is waiting to be sent.
   private boolean progressWanted;
 
-  /// What watches are opened with.
+  /// The dependencies of streams to members.
   ///
-  /// @param hub the one thread of everything about watches
+  /// @param hub the single thread for all watch state
   record Means(
       Channel members,
       EventExecutor hub,
@@ -49,29 +49,29 @@ final class MemberWatchStream {
     }
   }
 
-  /// Who has the stream.
+  /// Receives the stream's events.
   interface Owner {
-    /// An answer has been dealt with.
+    /// A response has been handled.
     void answered();
 
-    /// Everything up to a revision has been told.
+    /// The member has sent all events up to a revision.
     void progress(WatchResponse answer);
 
-    /// The member or the way to it is lost, or it has ended the stream.
+    /// The member has ended the stream, or the connection is lost.
     void lost(Status status, Metadata trailers);
   }
 
-  /// Who has a watch on it.
+  /// Receives the responses of one watch.
   interface Heard {
     void created(WatchReply reply);
 
-    /// It was not created.
+    /// The member refused to create the watch.
     void refused(WatchReply reply);
 
-    /// Events, or how far they have come.
+    /// Receives events or a progress notification.
     void told(WatchReply reply);
 
-    /// The member has ended it.
+    /// The member has cancelled the watch.
     void ended(WatchReply reply);
   }
 
@@ -101,7 +101,7 @@ final class MemberWatchStream {
     call.request(1);
   }
 
-  /// Begins to watch; the request's own id counts for nothing.
+  /// Creates a watch. The request's watch id is ignored.
   MemberWatch watch(WatchCreateRequest request, Heard heard) {
     var watch = new MemberWatch(heard);
     created.add(watch);
@@ -113,7 +113,7 @@ final class MemberWatchStream {
     return watch;
   }
 
-  /// Ends a watch; nothing of it is heard any more.
+  /// Cancels a watch. Its listener gets no more responses.
   void cancel(MemberWatch watch) {
     if (watch.abandoned || closed) {
       return;
@@ -133,8 +133,8 @@ final class MemberWatchStream {
             .build());
   }
 
-  /// Asks how far events have come; an answer may come that is not this request's. A member that
-  /// takes nothing now is asked once, when it takes more.
+  /// Requests progress. The next progress response may belong to an earlier request. If the stream
+  /// is full, one request is sent when it has room.
   void askProgress() {
     progressWanted = true;
     maybeAskProgress();
@@ -150,18 +150,17 @@ final class MemberWatchStream {
     }
   }
 
-  /// Whether nobody watches here.
+  /// Whether the stream has no watches.
   boolean isIdle() {
     return watches.isEmpty() && created.isEmpty();
   }
 
-  /// Whether the member has not answered a creation: what it says about progress may be from before
-  /// it.
+  /// Whether a create request is unanswered. A progress response may then predate that watch.
   boolean isCreating() {
     return !created.isEmpty();
   }
 
-  /// Reads one more answer.
+  /// Reads one more response.
   void readMore() {
     call.request(1);
   }
@@ -210,7 +209,7 @@ final class MemberWatchStream {
     }
   }
 
-  /// The member has ended it: there is nothing to cancel.
+  /// Marks a watch that the member has ended, so that no cancellation is sent.
   private void isOver(MemberWatch watch) {
     watch.abandoned = true;
     metrics.upstreamWatchers.decrement();
@@ -233,7 +232,7 @@ final class MemberWatchStream {
     }
   }
 
-  /// What the member says, on the hub's thread.
+  /// Receives the member's responses, on the hub thread.
   private final class Answers extends ClientCall.Listener<RawMessage> {
     @Override
     public void onMessage(RawMessage raw) {

@@ -6,23 +6,22 @@ import org.jspecify.annotations.Nullable;
 /// Rewrites the messages of one forwarded call.
 interface MessageRewriter {
 
-  /// The messages go as they come.
+  /// Leaves all messages unchanged.
   MessageRewriter NONE = new MessageRewriter() {};
 
-  /// The request as the members are to see it.
+  /// Rewrites a request for the member.
   ///
-  /// @throws InvalidProtocolBufferException when it is none
+  /// @throws InvalidProtocolBufferException if it is malformed
   default RawMessage request(RawMessage request) throws InvalidProtocolBufferException {
     return request;
   }
 
-  /// The answer that the proxy has itself, and no member is asked for; null: it has none. Called
-  /// after [#request], with what that was given.
+  /// Returns a cached response, or null if a member must be asked. Called after [#request].
   default @Nullable RawMessage answer() {
     return null;
   }
 
-  /// A member's answer as the client is to see it.
+  /// Rewrites a member's response for the client.
   default RawMessage response(RawMessage response) throws InvalidProtocolBufferException {
     return response;
   }

@@ -29,10 +29,10 @@ import io.kvorum.node.proto.mvcc.KeyValue;
 /// reject it.
 record Namespace(ByteString prefix) {
 
-  /// Keys are the same on both sides.
+  /// The empty namespace, which leaves keys unchanged.
   static final Namespace NONE = new Namespace(ByteString.EMPTY);
 
-  /// The end of a range that has none, and the lowest key.
+  /// The lowest key. As a range end it means no upper bound.
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private static final int HIGHEST_BYTE = 0xFF;
@@ -47,13 +47,13 @@ record Namespace(ByteString prefix) {
 
   // ---- Requests
 
-  /// The name of a lock or an election, which is the beginning of a key; an empty one begins there,
+  /// Prefixes the name of a lock or election. Names are key prefixes, so an empty one is prefixed
   /// too.
   ByteString name(ByteString name) {
     return prefix.concat(name);
   }
 
-  /// A key within the namespace.
+  /// Adds the prefix to a key, unless the key is empty.
   ByteString key(ByteString key) {
     return key.isEmpty() ? key : prefix.concat(key);
   }
@@ -65,7 +65,7 @@ record Namespace(ByteString prefix) {
     return end.equals(ZERO) ? behindAll() : prefix.concat(end);
   }
 
-  /// The first key behind every key of the namespace; the open end when there is none.
+  /// Returns the first key after the namespace, or the open end if there is none.
   private ByteString behindAll() {
     byte[] bytes = prefix.toByteArray();
     for (int at = bytes.length - 1; at >= 0; at--) {
@@ -116,7 +116,7 @@ record Namespace(ByteString prefix) {
     }
   }
 
-  /// Of a watch the empty key is the lowest one.
+  /// For a watch, the empty key means the lowest key.
   WatchCreateRequest watched(WatchCreateRequest request) {
     if (isEmpty()) {
       return request;
@@ -125,9 +125,9 @@ record Namespace(ByteString prefix) {
     return request.toBuilder().setKey(key(first)).setRangeEnd(end(request.getRangeEnd())).build();
   }
 
-  // ---- Answers
+  // ---- Responses
 
-  /// A key as the client knows it. What is not in the namespace stays: it is nothing of theirs.
+  /// Removes the prefix from a key. A key outside the namespace stays unchanged.
   ByteString stripped(ByteString key) {
     return key.startsWith(prefix) ? key.substring(prefix.size()) : key;
   }
@@ -186,7 +186,7 @@ record Namespace(ByteString prefix) {
     return outer.build();
   }
 
-  /// The keys of a lease that are in the namespace.
+  /// Keeps only the lease's keys that are in the namespace.
   LeaseTimeToLiveResponse stripped(LeaseTimeToLiveResponse answer) {
     LeaseTimeToLiveResponse.Builder outer = answer.toBuilder().clearKeys();
     for (ByteString key : answer.getKeysList()) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// two meanwhile, the lower revision holds for all watches. Otherwise it asks again.
 final class ProgressRequests {
 
-  /// Answers about progress that may be owed.
+  /// The limit of unanswered progress requests.
   private static final int MAX_PROGRESS_OWED = 1_000;
 
   private final ClientWatchStream stream;
@@ -34,7 +34,7 @@ final class ProgressRequests {
     }
   }
 
-  /// What a member was asked may have been passed over: it says nothing while it is behind.
+  /// Repeats the pending requests. A member ignores them while a watch is behind.
   private void repeat() {
     if (ownAwaited) {
       stream.askOwnStreamAgain();
@@ -48,20 +48,20 @@ final class ProgressRequests {
     return ownAwaited;
   }
 
-  /// A watch has moved: what is known of own stream and shared watches may not hold for it.
+  /// Records that a watch has moved, so that the pending answers may not cover it.
   void disturb() {
     disturbed = true;
   }
 
-  /// Something has come that may have been in the way of asking.
+  /// Tries again after an event that may have unblocked the request.
   void maybeGoOn() {
     if (!asking) {
       goOn();
     }
   }
 
-  /// Asks, unless watches are on their way. What the own stream says while a watch is being opened
-  /// there may be from before it, and does not hold for it.
+  /// Sends the request, unless watches are opening or moving. Progress that the own stream reports
+  /// while a watch opens may predate that watch.
   void goOn() {
     asking = false;
     ownAwaited = false;

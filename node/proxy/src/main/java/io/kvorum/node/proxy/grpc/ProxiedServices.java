@@ -34,8 +34,8 @@ final class ProxiedServices {
 
   private ProxiedServices() {}
 
-  /// @param own methods that are not merely forwarded, by their full name
-  /// @param forwarding who handles the others
+  /// @param own the handlers of methods that the proxy serves itself, by full name
+  /// @param forwarding creates the handlers of all other methods
   static List<ServerServiceDefinition> of(
       Map<String, ServerCallHandler<RawMessage, RawMessage>> own,
       Function<MethodDescriptor<RawMessage, RawMessage>, ServerCallHandler<RawMessage, RawMessage>>

@@ -18,27 +18,27 @@ public final class ProxyMetrics implements MetricsText {
   private final MetricsPage page = new MetricsPage(registry);
   private final GrpcMetrics grpc = new GrpcMetrics(registry, false);
 
-  /// Watches of clients that are open.
+  /// Open client watches.
   public final LongAdder watchers = new LongAdder();
 
-  /// Watches of clients that get what another one's watch brings.
+  /// Client watches that get their events from a shared watch.
   public final LongAdder sharedWatchers = new LongAdder();
 
   /// Watches that the proxy has open on members.
   public final LongAdder upstreamWatchers = new LongAdder();
 
-  /// Events that were sent to clients without having been read from a member for them alone.
+  /// Events sent to clients beyond the first, and so not read from a member again.
   public final LongAdder sharedEvents = new LongAdder();
 
   public final LongAdder cacheHits = new LongAdder();
   public final LongAdder cacheMisses = new LongAdder();
 
-  /// Renewals of leases that clients asked for, and that members were asked for.
+  /// Lease renewals that clients requested, and those that were sent to members.
   public final LongAdder renewalsAsked = new LongAdder();
 
   public final LongAdder renewalsSent = new LongAdder();
 
-  /// @param cachedKeys how many reads are kept
+  /// @param cachedKeys the number of cached responses
   public ProxyMetrics(DoubleSupplier cachedKeys) {
     gauge(
         "etcd_grpc_proxy_watchers_coalescing_total",
@@ -59,7 +59,7 @@ public final class ProxyMetrics implements MetricsText {
     ProcessMetrics.register(registry);
   }
 
-  /// The counter of gRPC calls, for the server to call.
+  /// The metrics that the gRPC server updates.
   public GrpcMetrics grpc() {
     return grpc;
   }

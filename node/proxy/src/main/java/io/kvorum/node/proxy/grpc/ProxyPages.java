@@ -32,7 +32,7 @@ import java.util.function.Supplier;
 /// `/proxy/health` and `/proxy/metrics` report on the proxy.
 final class ProxyPages implements HttpPages {
 
-  /// How long members may take to prove that they serve.
+  /// The timeout of a health check against the members.
   private static final long TIMEOUT_SECONDS = 5;
 
   private static final ByteString KEY = ByteString.copyFromUtf8("health");
@@ -77,7 +77,7 @@ final class ProxyPages implements HttpPages {
         .handle(ProxyPages::rendered);
   }
 
-  /// @param alarm empty: there is none
+  /// @param alarm empty if there is none
   private static HttpAnswer rendered(String alarm, Throwable failure) {
     if (failure == null && alarm.isEmpty()) {
       return HttpAnswer.ok(HttpAnswer.TEXT, "{\"health\":\"true\",\"reason\":\"\"}");
@@ -96,8 +96,7 @@ final class ProxyPages implements HttpPages {
             "{\"health\":\"false\",\"reason\":" + JsonText.quote(reason) + "}"));
   }
 
-  /// A read as a client does it. Who is refused by name has been answered by a quorum's rules, and
-  /// that is what was asked.
+  /// Reads as a client would. An auth error counts as healthy, because the cluster has answered.
   private CompletableFuture<Void> read() {
     return first(
             KVGrpc.getRangeMethod(),
@@ -110,7 +109,7 @@ final class ProxyPages implements HttpPages {
         });
   }
 
-  /// The alarm that is raised; empty if there is none, or nobody may know.
+  /// Returns an active alarm, or the empty string if there is none or the call fails.
   private CompletableFuture<String> alarm() {
     return first(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance())
         .handle((AlarmResponse answer, Throwable failure) -> {
@@ -138,7 +137,7 @@ final class ProxyPages implements HttpPages {
     };
   }
 
-  /// The first answer to a request; what would come behind it is not waited for.
+  /// Returns the first response to a request, without waiting for more.
   private <Q, S> CompletableFuture<S> first(MethodDescriptor<Q, S> method, Q request) {
     var answer = new CompletableFuture<S>();
     ClientCall<Q, S> call =

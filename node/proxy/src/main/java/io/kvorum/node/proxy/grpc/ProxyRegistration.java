@@ -25,10 +25,10 @@ final class ProxyRegistration implements AutoCloseable {
 
   private static final long CALL_SECONDS = 5;
 
-  /// So long after a failure it is tried again.
+  /// The delay before a retry.
   private static final long PAUSE_SECONDS = 1;
 
-  /// A lease is renewed so often in its time to live: two renewals may fail.
+  /// Renewals per TTL, so that two may fail.
   private static final int RENEWALS = 3;
 
   private final Channel members;
@@ -36,7 +36,7 @@ final class ProxyRegistration implements AutoCloseable {
   private final Registration registration;
   private final Thread thread;
 
-  /// @param advertised where clients reach this proxy
+  /// @param advertised this proxy's address for clients
   ProxyRegistration(
       Channel members, Namespace namespace, Registration registration, String advertised) {
     this.members = members;
@@ -105,7 +105,7 @@ final class ProxyRegistration implements AutoCloseable {
     }
   }
 
-  /// What a renewal leaves the lease; 0 when there is no such lease, less when nobody answers.
+  /// Renews the lease and returns its TTL: 0 if it does not exist, negative if the call fails.
   private long renewed(long lease) throws InterruptedException {
     BlockingQueue<Long> answer = new ArrayBlockingQueue<>(1);
     var request = LeaseKeepAliveRequest.newBuilder().setID(lease).build();

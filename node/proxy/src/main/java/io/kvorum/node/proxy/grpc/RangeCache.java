@@ -27,12 +27,12 @@ final class RangeCache {
   private static final long MAX_BYTES = 32 << 20;
   private static final int MAX_ANSWER_BYTES = 256 << 10;
 
-  /// How old an answer may get: what a member that lags may be behind, at worst.
+  /// The maximum age of an entry: about the worst staleness of a lagging member.
   private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final LongSupplier clock;
 
-  /// In the order of their last use.
+  /// In access order.
   private final LinkedHashMap<ByteString, Answer> answers = new LinkedHashMap<>(16, 0.75f, true);
 
   private final IntervalIndex<Answer> ranges = new IntervalIndex<>();
@@ -41,7 +41,7 @@ final class RangeCache {
   /// The revision of the newest write that went through this proxy.
   private long newestWrite;
 
-  /// How often everything was forgotten.
+  /// How often the cache was cleared by [#forget].
   private long generation;
 
   private record Answer(
@@ -52,21 +52,21 @@ final class RangeCache {
     this.clock = clock;
   }
 
-  /// What all requests share that may be given the same answer; null when their answer is not kept.
+  /// Returns the cache key of a request, or null if its response is not cacheable.
   static @Nullable ByteString key(RangeRequest request) {
     return request.getKey().isEmpty()
         ? null
         : request.toBuilder().setSerializable(true).build().toByteString();
   }
 
-  /// When a member is asked: what is forgotten afterwards is not learned from its answer.
+  /// When a request was sent. Its response is not cached if the cache was cleared since.
   record Asked(long nanos, long generation) {}
 
   synchronized Asked asked() {
     return new Asked(clock.getAsLong(), generation);
   }
 
-  /// Whether an answer is not too long.
+  /// Whether a response is small enough to cache.
   static boolean mayBeKept(RawMessage raw) {
     return raw.length() <= MAX_ANSWER_BYTES;
   }
@@ -75,7 +75,7 @@ final class RangeCache {
     return answers.size();
   }
 
-  /// The answer to a request, if there is one that is not too old.
+  /// Returns the cached response, or null if there is none or it has expired.
   synchronized @Nullable RawMessage find(ByteString key) {
     Answer answer = answers.get(key);
     if (answer == null) {
@@ -88,10 +88,10 @@ final class RangeCache {
     return answer.raw();
   }
 
-  /// Keeps an answer.
+  /// Caches a response.
   ///
-  /// @param revision of the store when it was read
-  /// @param asked when the member was asked
+  /// @param revision the store's revision when it was read
+  /// @param asked when the request was sent
   synchronized void keep(ByteString key, RawMessage raw, long revision, Asked asked) {
     Answer before = answers.get(key);
     if (!mayBeKept(raw)
@@ -144,7 +144,7 @@ final class RangeCache {
     bytes -= size(answer);
   }
 
-  /// A key was written.
+  /// Evicts the entries that cover a written key.
   synchronized void written(ByteString key, long revision) {
     newestWrite = Math.max(newestWrite, revision);
     if (answers.isEmpty()) {
@@ -155,13 +155,13 @@ final class RangeCache {
     touched.forEach(this::remove);
   }
 
-  /// Something else may be the answer from now on, or nothing, whatever the revision.
+  /// Clears the cache after a change that revisions do not reflect. Reads in flight are not cached.
   synchronized void forget() {
     generation++;
     List.copyOf(answers.values()).forEach(this::remove);
   }
 
-  /// Nobody knows which keys were written.
+  /// Clears the cache after a write whose keys are unknown.
   synchronized void written(long revision) {
     newestWrite = Math.max(newestWrite, revision);
     List.copyOf(answers.values()).forEach(this::remove);

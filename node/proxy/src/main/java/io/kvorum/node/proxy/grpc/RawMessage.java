@@ -14,13 +14,13 @@ import java.io.UncheckedIOException;
 /// a different piece inserted.
 ///
 /// @param cut where the piece begins
-/// @param piece what stands there instead of what the bytes have up to `rest`
-@SuppressWarnings("ArrayRecordComponent") // shared by many, and changed by nobody
+/// @param piece replaces the bytes from `cut` to `rest`
+@SuppressWarnings("ArrayRecordComponent") // shared, and never modified
 record RawMessage(byte[] bytes, int cut, byte[] piece, int rest) {
 
   static final byte[] NOTHING = {};
 
-  /// How gRPC reads and writes messages that nobody looks into.
+  /// The marshaller for unparsed messages.
   static final MethodDescriptor.Marshaller<RawMessage> MARSHALLER = new Marshaller();
 
   static RawMessage of(byte[] bytes) {
@@ -47,7 +47,7 @@ record RawMessage(byte[] bytes, int cut, byte[] piece, int rest) {
     }
   }
 
-  /// What gRPC takes a message from: in one go where it can.
+  /// The stream that gRPC reads a message from. It can also be drained in one call.
   private static final class Stream extends InputStream implements KnownLength, Drainable {
     private final RawMessage raw;
     private final InputStream parts;

@@ -10,24 +10,24 @@ import java.util.concurrent.TimeUnit;
 /// accepts watches and then fails would be retried fifty times a second without end.
 final class ReconnectPolicy {
 
-  /// An election takes less; who has waited so long is told, and may know better where to ask.
+  /// Longer than an election. After this the client gets the error, and may try another endpoint.
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final long FIRST_PAUSE_MILLIS = 20;
   private static final long LONGEST_PAUSE_MILLIS = 500;
 
-  /// A stream that has stayed so long since its first answer is a good one.
+  /// A stream counts as healthy this long after its first response.
   private static final long STEADY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final String NO_LEADER = "etcdserver: no leader";
 
-  /// No answer is meant by this.
+  /// Returned instead of a pause when there should be no retry.
   static final long GIVE_UP = -1;
 
   private long firstNanos;
   private int inARow;
 
-  /// When the stream that is open has brought its first answer, if it has.
+  /// When the current stream got its first response, if it has.
   private long answeredNanos;
 
   private boolean answered;
@@ -58,8 +58,8 @@ final class ReconnectPolicy {
         : Math.min(FIRST_PAUSE_MILLIS << Math.min(inARow, 10), LONGEST_PAUSE_MILLIS);
   }
 
-  /// What a client is told of it, when nobody is asked any more: one that has only lost its member
-  /// asks again. Some take "cancelled" for their own wish.
+  /// Returns the status for the client after giving up. A lost member becomes Unavailable, so that
+  /// the client retries. Some clients would mistake Cancelled for their own cancellation.
   static Status told(Status status) {
     return isOfTheMember(status) && status.getCode() != Status.Code.UNAVAILABLE
         ? Status.UNAVAILABLE.withDescription(
@@ -67,8 +67,8 @@ final class ReconnectPolicy {
         : status;
   }
 
-  /// Whether the member was lost, rather than the call refused. Who insists on a leader is told at
-  /// once that there is none.
+  /// Whether the member was lost, rather than the call rejected. "No leader" is passed on at once
+  /// to clients that require one.
   static boolean isOfTheMember(Status status) {
     return switch (status.getCode()) {
       case UNAVAILABLE -> !NO_LEADER.equals(status.getDescription());

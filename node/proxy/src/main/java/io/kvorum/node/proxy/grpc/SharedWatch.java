@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// and resume on their own streams.
 final class SharedWatch implements Heard {
 
-  /// What is kept for the lagging watches of one shared watch.
+  /// The buffer limit for the lagging watches of one shared watch.
   private static final long MAX_KEPT_BYTES = 2 << 20;
 
   private final SharedWatchStream sharedStream;
@@ -33,31 +33,31 @@ final class SharedWatch implements Heard {
   private final Set<ClientWatch> members = new LinkedHashSet<>();
   private final Set<ClientWatch> candidates = new LinkedHashSet<>();
 
-  /// The lagging ones, each with the place in what is kept where it goes on.
+  /// The lagging watches, each with its position in the buffer.
   private final Map<ClientWatch, Integer> lagging = new LinkedHashMap<>();
 
-  /// What came since the first of them began to lag.
+  /// The responses since the first watch began to lag.
   private final List<Told> kept = new ArrayList<>();
 
   private long keptBytes;
 
-  /// The members as an array, to go through while they come and go; null when they have.
+  /// A copy of `members` that is safe to iterate during changes; null after a change.
   private ClientWatch @Nullable [] order;
 
   private @Nullable MemberWatch watch;
   private boolean open;
   private boolean amidFragments;
 
-  /// The revision of the last event that was told, or the one before the start.
+  /// The revision of the last delivered event, or the one before the start.
   private long last;
 
-  /// Everything up to here has come.
+  /// All events up to this revision have arrived.
   private long through;
 
-  /// The revision of which parts have come and others are to come.
+  /// The revision that is arriving in fragments.
   private long partRevision;
 
-  /// An answer with events, or with nothing at the end of a revision that came in parts.
+  /// A response with events, or the empty last fragment of a revision.
   ///
   /// @param newest the revision of the last event
   private record Told(WatchReply reply, long newest) {
@@ -80,15 +80,15 @@ final class SharedWatch implements Heard {
     return kind;
   }
 
-  /// Begins, or goes on, to watch on the member that its shared stream leads to.
+  /// Starts or resumes the watch on a member's stream.
   void openOn(MemberWatchStream stream) {
     open = false;
     skipWhatNobodyLacks();
     watch = stream.watch(request.toBuilder().setStartRevision(through + 1).build(), this);
   }
 
-  /// Its watches may have come later than what it has told last. When nothing has come for long,
-  /// history from there on may be gone, and who has not to read it must not hear of that.
+  /// Skips revisions that no client watch needs. After a long time without events, they may be
+  /// compacted, and watches that joined later must not be cancelled for that.
   private void skipWhatNobodyLacks() {
     long needed = members.stream().mapToLong(ClientWatch::shareableFrom).min().orElse(0);
     if (needed > through + 1) {
@@ -97,7 +97,7 @@ final class SharedWatch implements Heard {
     }
   }
 
-  /// Takes a watch, now or as soon as that is possible.
+  /// Adds a watch, now or once it has caught up.
   void take(ClientWatch asking) {
     candidates.add(asking);
     maybeTake(asking);
@@ -119,12 +119,12 @@ final class SharedWatch implements Heard {
     }
   }
 
-  /// A watch that was on its own has come further.
+  /// Called when a candidate has advanced on its own stream.
   void advanced(ClientWatch candidate) {
     maybeTake(candidate);
   }
 
-  /// Lets a watch go, wherever it stands here.
+  /// Removes a watch, whether it has joined or is a candidate.
   void leave(ClientWatch leaving) {
     candidates.remove(leaving);
     if (lagging.remove(leaving) != null) {
@@ -145,7 +145,7 @@ final class SharedWatch implements Heard {
     takeReady();
   }
 
-  /// Whoever wanted to share stays where it is.
+  /// The candidates stay on their own streams.
   @Override
   public void refused(WatchReply reply) {
     sharedStream.heard(reply.message().getHeader());
@@ -154,13 +154,13 @@ final class SharedWatch implements Heard {
       candidate.setAlone();
     }
     candidates.clear();
-    // They were admitted once: what changed since is for their clients to find out.
+    // These were accepted earlier. Their clients learn what changed when they reconnect.
     sharedStream.endStreams(takeAll(), SharedWatches.LOST);
     sharedStream.maybeClose();
   }
 
-  /// Where the reason is that history is gone, it concerns those who need it. The others have come
-  /// later, and go on by themselves.
+  /// A compaction cancels only the watches that need the compacted revisions. The others resume on
+  /// their own streams.
   @Override
   public void ended(WatchReply reply) {
     sharedStream.heard(reply.message().getHeader());
@@ -169,7 +169,7 @@ final class SharedWatch implements Heard {
     long compacted = reply.message().getCompactRevision();
     for (ClientWatch member : takeAll()) {
       if (!isHere(member)) {
-        // Its stream has ended with another watch of it.
+        // Its stream ended while another of its watches was handled.
         continue;
       }
       if (compacted > 0 && member.through() + 1 >= compacted) {
@@ -192,7 +192,7 @@ final class SharedWatch implements Heard {
     }
     long newest = count == 0 ? partRevision : message.getEvents(count - 1).getKv().getModRevision();
     if (newest <= through) {
-      // A member that says a thing twice is heard once.
+      // Ignore a duplicate response.
       return;
     }
     var told = new Told(reply, newest);
@@ -228,7 +228,7 @@ final class SharedWatch implements Heard {
         && sharedWatch.equals(this);
   }
 
-  /// Tells a watch what it has not had yet; false when its client does not take it.
+  /// Sends a watch the events that it lacks. Returns false if its client has no room.
   private static boolean isTold(ClientWatch member, Told told) {
     if (told.newest() <= member.through()) {
       return true;
@@ -243,7 +243,7 @@ final class SharedWatch implements Heard {
     return true;
   }
 
-  /// Keeps what somebody has not taken, as long as there is room for it.
+  /// Buffers a response for the lagging watches, and detaches them if the buffer is full.
   private void maybeKeep(Told told) {
     if (lagging.isEmpty()) {
       return;
@@ -257,9 +257,9 @@ final class SharedWatch implements Heard {
     }
   }
 
-  /// The client of a lagging watch takes more.
+  /// Sends buffered events to a lagging watch whose client has room again.
   ///
-  /// @return whether the watch lags still
+  /// @return whether the watch still lags
   boolean catchUp(ClientWatch watch) {
     Integer from = lagging.get(watch);
     if (from == null) {
@@ -284,7 +284,7 @@ final class SharedWatch implements Heard {
     }
   }
 
-  /// Lets the lagging watches go: each reads what it lacks when its client takes more.
+  /// Detaches the lagging watches. Each resumes on its own stream when its client has room.
   private void letGo() {
     for (ClientWatch watch : List.copyOf(lagging.keySet())) {
       if (lagging.remove(watch) != null) {
@@ -294,7 +294,7 @@ final class SharedWatch implements Heard {
     maybeForgetKept();
   }
 
-  /// The same without what a watch has had.
+  /// Returns the response without the events up to `through`.
   private static WatchReply behind(WatchResponse message, long through) {
     List<Event> rest = new ArrayList<>();
     for (Event event : message.getEventsList()) {
@@ -315,10 +315,10 @@ final class SharedWatch implements Heard {
     }
   }
 
-  /// Its member is lost: those who have got part of a revision cannot go on elsewhere, as another
-  /// member may part it differently.
+  /// Handles the loss of the member. Watches in the middle of a fragmented revision are ended,
+  /// because another member may fragment it differently.
   ///
-  /// @return whether somebody is left to go on for
+  /// @return whether any watch is left
   boolean lost() {
     open = false;
     letGo();
@@ -330,7 +330,7 @@ final class SharedWatch implements Heard {
     return !members.isEmpty() || !candidates.isEmpty();
   }
 
-  /// Takes its watches from it.
+  /// Removes and returns all joined watches.
   List<ClientWatch> takeAll() {
     List<ClientWatch> all = List.copyOf(members);
     lagging.clear();
@@ -340,7 +340,7 @@ final class SharedWatch implements Heard {
     return all;
   }
 
-  /// Nobody finds it any more: those who wait for it stay on their own.
+  /// Drops the candidates of a discarded shared watch. They stay on their own streams.
   void dropCandidates() {
     candidates.clear();
   }

@@ -30,7 +30,7 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
     this.identity = identity;
   }
 
-  /// What members said last about themselves.
+  /// The newest response header from a member.
   ResponseHeader header() {
     return header;
   }
@@ -41,7 +41,7 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
     }
   }
 
-  /// Opens a shared watch for a watch and those of its kind that come later.
+  /// Opens a shared watch for this watch and later ones of its kind.
   SharedWatch open(ClientWatch first) {
     var sharedWatch = new SharedWatch(this, first);
     sharedWatches.add(sharedWatch);
@@ -60,7 +60,7 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
     return open;
   }
 
-  /// Nobody wants a shared watch any more.
+  /// Closes a shared watch that has no clients left.
   void close(SharedWatch sharedWatch, @Nullable MemberWatch watch) {
     forget(sharedWatch);
     if (stream != null && watch != null) {
@@ -74,7 +74,7 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
     shared.forget(sharedWatch);
   }
 
-  /// Ends when no shared watch is left.
+  /// Closes the stream if no shared watch is left.
   void maybeClose() {
     if (sharedWatches.isEmpty()) {
       shared.forget(identity, this);
@@ -87,12 +87,12 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
     }
   }
 
-  /// Counts what went to several.
+  /// Counts events that were sent to several watches.
   void shared(int events, int watches) {
     shared.means().metrics().sharedEvents.add((long) events * Math.max(0, watches - 1));
   }
 
-  /// Counts what shared watches keep for watches that lag.
+  /// Counts the bytes that are buffered for lagging watches.
   void kept(long bytes) {
     shared.kept(bytes);
   }
@@ -101,7 +101,7 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
     return shared.keepsTooMuch();
   }
 
-  /// Tells a client's stream once how far the shared watches have come.
+  /// Requests one progress report of the shared watches for a client's stream.
   void askProgress(ClientWatchStream client) {
     asking.add(client);
     if (stream != null) {
@@ -170,7 +170,7 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
     maybeClose();
   }
 
-  /// Ends the streams of watches that cannot go on: their clients know how to.
+  /// Ends the streams of watches that cannot continue. Their clients reconnect and resume.
   void endStreams(List<ClientWatch> watches, Status status) {
     var streams = new LinkedHashSet<ClientWatchStream>();
     watches.forEach(watch -> streams.add(watch.stream()));

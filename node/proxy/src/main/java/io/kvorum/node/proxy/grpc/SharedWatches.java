@@ -8,15 +8,15 @@ import org.jspecify.annotations.Nullable;
 /// All shared watches, by kind. All watch state in the proxy belongs to one thread, the hub thread.
 final class SharedWatches {
 
-  /// What clients are told when watches cannot be carried on for them.
+  /// The status for clients whose watches the proxy cannot resume.
   static final Status LOST =
       Status.UNAVAILABLE.withDescription("lost the member that served the watch");
 
-  /// A shared watch may begin so many revisions back. It reads what comes at once, so this bounds
-  /// what it can bring that nobody has room for.
+  /// A shared watch may start at most this many revisions back. It reads without back pressure, so
+  /// this bounds its initial burst.
   private static final long MAX_GAP = 1_000;
 
-  /// What is kept for lagging watches, of all shared watches together.
+  /// The buffer limit for the lagging watches of all shared watches.
   private static final long MAX_KEPT_BYTES = 32 << 20;
 
   private final MemberWatchStream.Means means;
@@ -32,8 +32,8 @@ final class SharedWatches {
     return means;
   }
 
-  /// Has a watch share the shared watch of its kind if it can, now or later. Without such a shared
-  /// watch it opens one, unless it is far behind.
+  /// Joins a watch to the shared watch of its kind, now or later. If there is none, it opens one,
+  /// unless the watch is far behind.
   void share(ClientWatch watch) {
     if (watch.isAlone()) {
       return;
@@ -57,7 +57,7 @@ final class SharedWatches {
     return sharedStreams.get(identity);
   }
 
-  /// The shared watch that a watch waits for, or shares.
+  /// Returns the shared watch that a watch has joined or waits to join.
   @Nullable SharedWatch sharedWatchOf(ClientWatch watch) {
     return sharedWatches.get(watch.kind());
   }

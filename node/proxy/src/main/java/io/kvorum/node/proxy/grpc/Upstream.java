@@ -25,19 +25,19 @@ import org.jspecify.annotations.Nullable;
 /// healthy.
 final class Upstream implements AutoCloseable {
 
-  /// A connection that takes longer is tried again.
+  /// A connection attempt that takes longer is retried.
   private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 
-  /// How often members that are down are tried: gRPC alone would come to wait minutes.
+  /// How often unreachable members are retried. gRPC's own backoff would grow to minutes.
   private static final long RETRY_SECONDS = 2;
 
-  /// Unread bytes of one stream that a slow client has the proxy hold.
+  /// The flow-control window: how much the proxy buffers per stream for a slow client.
   private static final int FLOW_WINDOW_BYTES = 256 << 10;
 
-  /// All headers of an answer.
+  /// The limit for all headers of a response.
   private static final int MAX_METADATA_BYTES = 64 << 10;
 
-  /// Members that know the health service are believed; others are taken to serve.
+  /// Round robin with health checks. A member without the health service counts as healthy.
   private static final Map<String, ?> IN_TURN =
       Map.of(
           "loadBalancingConfig",
@@ -93,7 +93,8 @@ final class Upstream implements AutoCloseable {
     var _ = channel.getState(true);
   }
 
-  /// Connects as endpoints and flags say: a scheme decides on TLS, without one any file does.
+  /// Connects to the endpoints. The scheme decides on TLS. Without a scheme, any TLS file enables
+  /// it.
   static Upstream open(List<Endpoint> endpoints, ProxyConfig.Dialling dialling, EventLoops loops) {
     boolean secure = isSecure(endpoints.getFirst(), dialling);
     for (Endpoint endpoint : endpoints) {
@@ -127,7 +128,7 @@ final class Upstream implements AutoCloseable {
     return members;
   }
 
-  /// Whether members are reached by TLS.
+  /// Whether connections to members use TLS.
   boolean isSecure() {
     return tls != null;
   }

@@ -26,26 +26,26 @@ final class UpstreamPages {
 
   private static final Duration BOUND = Duration.ofSeconds(5);
 
-  /// Metrics of a member take a few hundred kilobytes.
+  /// A member's metrics take a few hundred kilobytes.
   private static final long MAX_BYTES = 16 << 20;
 
   private final Supplier<List<Endpoint>> members;
 
-  /// How members are reached now; null: without TLS.
+  /// Supplies the current TLS context; null for plaintext.
   private final @Nullable Supplier<SSLContext> tls;
 
-  /// What the client below was made with.
+  /// The TLS context that `client` was built with.
   private @Nullable SSLContext clientTls;
 
   private @Nullable HttpClient client;
 
-  /// @param secure whether members are reached by TLS
+  /// @param secure whether connections to members use TLS
   UpstreamPages(Supplier<List<Endpoint>> members, boolean secure, ProxyConfig.Dialling dialling) {
     this.members = members;
     this.tls = secure ? ClientTls.contextOfProxy(dialling.tls()) : null;
   }
 
-  /// Asks the members in any order until one answers.
+  /// Tries the members in random order until one responds.
   CompletableFuture<HttpAnswer> fetch(String path) {
     var order = new ArrayList<>(members.get());
     Collections.shuffle(order);
@@ -57,7 +57,7 @@ final class UpstreamPages {
       return CompletableFuture.completedFuture(
           HttpAnswer.text(503, "no member answers for its " + path + "\n"));
     }
-    // What an endpoint makes the JDK refuse is its own affair, and not the next one's.
+    // If the JDK rejects one endpoint's URL, the next endpoint is still tried.
     return CompletableFuture.completedFuture(left.getFirst())
         .thenCompose(endpoint -> url(endpoint, path))
         .thenCompose(this::ask)
@@ -72,7 +72,7 @@ final class UpstreamPages {
             HttpResponse.BodyHandlers.limiting(HttpResponse.BodyHandlers.ofByteArray(), MAX_BYTES));
   }
 
-  /// A client that trusts what the files say now.
+  /// Returns an HTTP client with the current TLS files.
   private synchronized HttpClient http() {
     SSLContext now = tls == null ? null : tls.get();
     HttpClient open = client;

@@ -7,8 +7,8 @@ import io.grpc.ServerCallHandler;
 /// Accepts `Watch` calls and hands their events to the hub thread.
 final class WatchCalls implements ServerCallHandler<RawMessage, RawMessage> {
 
-  /// Below this many bytes in a connection's buffer the client takes more: enough for a burst of
-  /// events to leave in large writes.
+  /// The stream is ready while the connection buffers less than this. It lets a burst of events go
+  /// out in large writes.
   private static final int READY_BYTES = 256 << 10;
 
   private final SharedWatches shared;
@@ -29,7 +29,7 @@ final class WatchCalls implements ServerCallHandler<RawMessage, RawMessage> {
         shared.means().hub().execute(() -> stream.request(request));
       }
 
-      // The client sends no more requests; what it watches goes on until it leaves, as with etcd.
+      // After a half-close the watches continue until the client disconnects, as in etcd.
       @Override
       public void onHalfClose() {}
 

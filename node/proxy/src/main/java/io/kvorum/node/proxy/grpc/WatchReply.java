@@ -12,14 +12,14 @@ import java.io.UncheckedIOException;
 ///
 /// @param cut the end of the header
 /// @param rest the end of the id behind it
-@SuppressWarnings("ArrayRecordComponent") // shared by many, and changed by nobody
+@SuppressWarnings("ArrayRecordComponent") // shared, and never modified
 record WatchReply(WatchResponse message, byte[] bytes, int cut, int rest) {
 
   static WatchReply of(WatchResponse message) {
     return of(message, message.toByteArray());
   }
 
-  /// @param bytes of the message
+  /// @param bytes the serialized message
   static WatchReply of(WatchResponse message, byte[] bytes) {
     try {
       CodedInputStream in = CodedInputStream.newInstance(bytes);
@@ -34,7 +34,7 @@ record WatchReply(WatchResponse message, byte[] bytes, int cut, int rest) {
           rest = cut;
         } else if (field == WatchResponse.WATCH_ID_FIELD_NUMBER) {
           if (fields > (cut > 0 ? 1 : 0)) {
-            // Somebody writes fields in an order of their own.
+            // The fields are in an unusual order, so serialize the message again.
             return of(message.toBuilder().build());
           }
           rest = in.getTotalBytesRead();
@@ -51,7 +51,7 @@ record WatchReply(WatchResponse message, byte[] bytes, int cut, int rest) {
     return new RawMessage(bytes, cut, id, rest);
   }
 
-  /// The field with an id; the one that is never written is 0.
+  /// Encodes the watch id field. Protobuf omits it for 0.
   static byte[] id(long id) {
     if (id == 0) {
       return RawMessage.NOTHING;

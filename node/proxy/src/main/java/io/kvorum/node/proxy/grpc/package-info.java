@@ -1,5 +1,5 @@
-/// The gRPC proxy, as etcd's: forwards API v3 to members, caches reads, and shares watches and
-/// lease renewals between clients.
+/// The gRPC proxy, like etcd's: forwards the v3 API to members, caches reads, and shares watches
+/// and lease renewals between clients.
 @NullMarked
 package io.kvorum.node.proxy.grpc;
 

@@ -14,14 +14,14 @@ final class EndpointBalancer {
   private final List<Preferred> all;
   private final Set<Endpoint> failed = new LinkedHashSet<>();
 
-  /// How many turns were given.
+  /// The number of picks so far.
   private long turns;
 
   EndpointBalancer(List<Preferred> all) {
     this.all = List.copyOf(all);
   }
 
-  /// The next one. When all have failed, each has its turn all the same: nothing is lost by it.
+  /// Returns the next endpoint. If all have failed, it tries them anyway.
   synchronized Endpoint next() {
     List<Preferred> best = best();
     if (best.isEmpty()) {
@@ -54,12 +54,12 @@ final class EndpointBalancer {
     return best;
   }
 
-  /// Those without weight come up now and then, too.
+  /// An endpoint with weight zero is still picked occasionally.
   private static long share(Preferred remote) {
     return Math.max(1, remote.weight());
   }
 
-  /// It gets no turn until it is back; false if it had none before.
+  /// Marks an endpoint as failed. Returns false if it already was.
   synchronized boolean failed(Endpoint remote) {
     return failed.add(remote);
   }
@@ -68,7 +68,7 @@ final class EndpointBalancer {
     return List.copyOf(failed);
   }
 
-  /// It takes connections again; false if it did before.
+  /// Marks an endpoint as healthy. Returns false if it already was.
   synchronized boolean back(Endpoint remote) {
     return failed.remove(remote);
   }

@@ -11,7 +11,7 @@ import java.util.List;
 
 /// The address that a gateway listens on, and the addresses that reach it.
 ///
-/// @param addresses of this machine; a wildcard stands for all of them, of either family
+/// @param addresses local addresses; a wildcard means all of them, IPv4 and IPv6
 record ListenAddress(List<InetAddress> addresses, int port) {
 
   ListenAddress {
@@ -26,7 +26,7 @@ record ListenAddress(List<InetAddress> addresses, int port) {
         listen.port());
   }
 
-  /// Whether who connects to an address comes here.
+  /// Whether a connection to an address would reach this gateway.
   boolean isMetBy(InetSocketAddress remote) {
     if (remote.getPort() != port) {
       return false;
@@ -36,7 +36,7 @@ record ListenAddress(List<InetAddress> addresses, int port) {
         .anyMatch(own -> own.isAnyLocalAddress() ? isOfThisMachine(target) : own.equals(target));
   }
 
-  /// Who connects to a wildcard comes to the machine's own first address.
+  /// A connection to the wildcard address goes to loopback.
   private static InetAddress actual(InetAddress remote) {
     if (!remote.isAnyLocalAddress()) {
       return remote;
@@ -48,7 +48,7 @@ record ListenAddress(List<InetAddress> addresses, int port) {
     try {
       return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
     } catch (SocketException e) {
-      // Nobody can tell; a loop would show by the connections that it fills.
+      // Unknown. A loop would show by exhausting the connection limit.
       return false;
     }
   }

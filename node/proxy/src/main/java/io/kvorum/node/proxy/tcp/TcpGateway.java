@@ -46,8 +46,8 @@ public final class TcpGateway implements AutoCloseable {
   private static final int BACKLOG = 1_024;
   private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
 
-  /// A peer that has vanished without a word is noticed: a silent connection is probed so soon, and
-  /// so often again, and ends when nothing comes back for nine times.
+  /// The idle time and interval of TCP keep-alive, which detects vanished peers. A connection is
+  /// closed after nine unanswered probes.
   private static final int PROBE_SECONDS = 15;
 
   private static final Map<ChannelOption<Integer>, Integer> PROBES =
@@ -56,13 +56,13 @@ public final class TcpGateway implements AutoCloseable {
           NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPINTERVAL), PROBE_SECONDS,
           NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPCOUNT), 9);
 
-  /// Connections at a time: each takes two sockets, and the process has to keep some for itself.
+  /// The connection limit. Each takes two sockets, and the process needs some for itself.
   private static final int MAX_CONNECTIONS = 30_000;
 
-  /// How often it is said, at most, that no sockets are left.
+  /// The minimum interval between "out of sockets" warnings.
   private static final long COMPLAINT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /// Bytes that one side has not taken before the other is no longer read.
+  /// When this much is buffered for one side, the other side is no longer read.
   private static final WriteBufferWaterMark HELD = new WriteBufferWaterMark(32 << 10, 128 << 10);
 
   private final EventLoops loops;
@@ -71,10 +71,10 @@ public final class TcpGateway implements AutoCloseable {
   private final Channel listener;
   private final AtomicInteger connections = new AtomicInteger();
 
-  /// When it was last said that no sockets are left.
+  /// When the last "out of sockets" warning was logged.
   private final AtomicLong complainedNanos;
 
-  /// A client's connection, with what it has sent.
+  /// A client's connection, and the relay that buffers its first bytes.
   private record Arrival(SocketChannel client, TcpRelay relay) {}
 
   private TcpGateway(ProxyConfig.Gateway config, ListenAddress own, List<Preferred> endpoints) {
@@ -139,7 +139,8 @@ public final class TcpGateway implements AutoCloseable {
     }
   }
 
-  /// A gateway that leads to itself would fill the machine with connections.
+  /// Rejects an endpoint that is the gateway itself. The loop would exhaust the machine's
+  /// connections.
   private static void requireAnother(ListenAddress own, Endpoint listen, Endpoint remote) {
     if (listen.port() != remote.port()) {
       return;
@@ -169,9 +170,9 @@ public final class TcpGateway implements AutoCloseable {
     client.closeFuture().addListener(_ -> connections.decrementAndGet());
   }
 
-  /// Finds a member for a client.
+  /// Connects a client to a member.
   ///
-  /// @param tries how many members are asked before the client is sent away
+  /// @param tries how many members to try before the client is disconnected
   private void connect(Arrival arrival, int tries) {
     SocketChannel client = arrival.client();
     if (tries == 0 || !client.isActive()) {
@@ -198,7 +199,7 @@ public final class TcpGateway implements AutoCloseable {
                 client.eventLoop());
   }
 
-  /// Names are looked up away from the event loops: a name server may be slow.
+  /// Resolves names outside the event loops, because DNS may be slow.
   private static CompletableFuture<InetSocketAddress> address(Endpoint remote) {
     try {
       return CompletableFuture.completedFuture(
@@ -232,7 +233,7 @@ public final class TcpGateway implements AutoCloseable {
                 });
   }
 
-  /// A member was not reached: another one is asked, unless it is this machine that has no sockets.
+  /// Tries another member after a failed connection, unless this process is out of sockets.
   private void failed(Arrival arrival, Endpoint remote, Throwable cause, int tries) {
     if (isOurs(cause)) {
       complain(cause);
@@ -243,8 +244,8 @@ public final class TcpGateway implements AutoCloseable {
     }
   }
 
-  /// Whether this process has run out of sockets or ports, which no endpoint can help. A name that
-  /// could not be looked up does not say so.
+  /// Whether this process is out of sockets or ports, so that no endpoint would work. A failed DNS
+  /// lookup hides that cause, so it also tries to open a socket.
   private static boolean isOurs(Throwable cause) {
     return cause instanceof ChannelException || cause instanceof BindException || !canOpenSockets();
   }
@@ -284,7 +285,7 @@ public final class TcpGateway implements AutoCloseable {
             });
   }
 
-  /// Lets bytes go both ways.
+  /// Starts relaying in both directions.
   private static void join(Arrival arrival, DuplexChannel member) {
     SocketChannel client = arrival.client();
     var fromMember = new TcpRelay();
@@ -310,7 +311,7 @@ public final class TcpGateway implements AutoCloseable {
     }
   }
 
-  /// Tries those that have failed.
+  /// Probes the failed endpoints.
   private void retry() {
     for (Endpoint remote : remotes.failed()) {
       var _ =

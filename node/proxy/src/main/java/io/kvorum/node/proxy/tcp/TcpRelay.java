@@ -20,7 +20,7 @@ final class TcpRelay extends ChannelInboundHandlerAdapter {
   private @Nullable DuplexChannel other;
   private boolean ended;
 
-  /// Lets bytes go to the other side from now on; on the event loop of both.
+  /// Starts forwarding to the other side. Runs on the event loop that both sides share.
   void join(DuplexChannel side, DuplexChannel own) {
     other = side;
     while (!kept.isEmpty()) {
@@ -53,7 +53,7 @@ final class TcpRelay extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /// The other direction's bytes wait here no longer.
+  /// Resumes reading the other side when this side is writable again.
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext ctx) {
     if (ctx.channel().isWritable() && other != null) {
@@ -71,7 +71,7 @@ final class TcpRelay extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /// Behind what has been written: the last bytes reach the other side before the end does.
+  /// Passes a half-close on, after all pending bytes are written.
   private static void passEnd(DuplexChannel side) {
     side.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(_ -> shutdownOutput(side));
   }
@@ -90,7 +90,7 @@ final class TcpRelay extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /// What was written before is still sent.
+  /// Closes a side after all pending bytes are written.
   private static void closeBehindAll(DuplexChannel side) {
     side.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(_ -> close(side));
   }

@@ -1,4 +1,4 @@
-/// The TCP gateway, as etcd's: forwards connections to members without reading them.
+/// The TCP gateway, like etcd's: forwards connections to members without parsing them.
 @NullMarked
 package io.kvorum.node.proxy.tcp;
 

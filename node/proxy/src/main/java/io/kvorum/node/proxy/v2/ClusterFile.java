@@ -26,7 +26,7 @@ public final class ClusterFile {
     this.file = file;
   }
 
-  /// That of a data directory, there or not.
+  /// Returns the cluster file of a data directory. It may not exist.
   public static ClusterFile in(Path dataDirectory) {
     return new ClusterFile(dataDirectory.resolve("proxy").resolve("cluster"));
   }
@@ -35,7 +35,7 @@ public final class ClusterFile {
     return Files.exists(file);
   }
 
-  /// The peer URLs in it.
+  /// Reads the peer URLs.
   public List<URI> read() {
     try {
       JsonObject json = JsonParser.parseString(Files.readString(file)).getAsJsonObject();

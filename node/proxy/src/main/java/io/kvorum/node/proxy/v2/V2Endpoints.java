@@ -24,7 +24,7 @@ final class V2Endpoints {
     failedAt.keySet().retainAll(urls);
   }
 
-  /// In a new order each time, so that the load is everybody's.
+  /// Returns the usable URLs in random order, to spread the load.
   synchronized List<URI> usable(long nowNanos) {
     failedAt.values().removeIf(since -> nowNanos - since >= failureWaitNanos);
     var usable = new ArrayList<>(urls);

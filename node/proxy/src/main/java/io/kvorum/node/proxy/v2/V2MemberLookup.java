@@ -24,13 +24,13 @@ public final class V2MemberLookup {
   private final HttpClient http;
   private final Probe probe;
 
-  /// Asks members of Kvorum.
+  /// Asks a Kvorum member by the peer protocol.
   @FunctionalInterface
   public interface Probe {
     Optional<Urls> ask(URI peerUrl, long deadlineMillis);
   }
 
-  /// Where the members of a cluster are.
+  /// The peer and client URLs of a cluster's members.
   public record Urls(List<URI> peers, List<URI> clients) {
     public Urls {
       peers = List.copyOf(peers);
@@ -43,7 +43,7 @@ public final class V2MemberLookup {
     this.probe = probe;
   }
 
-  /// What the first that answers says; empty when none does.
+  /// Returns the URLs from the first peer that responds, or empty if none does.
   Optional<Urls> ask(List<URI> peerUrls) throws InterruptedException {
     for (URI peer : peerUrls) {
       Optional<Urls> urls = probe.ask(peer, BOUND.toMillis());

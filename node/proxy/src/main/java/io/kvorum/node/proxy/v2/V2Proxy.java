@@ -46,16 +46,16 @@ public final class V2Proxy implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(V2Proxy.class);
 
-  /// A value of API v2, with room for what stands around it.
+  /// Enough for a v2 value and its form encoding.
   private static final int MAX_BODY_BYTES = 4 << 20;
 
-  /// Requests at a time, those that wait for a change among them.
+  /// The limit of concurrent requests, including watches.
   private static final int MAX_REQUESTS = 4_096;
 
   private static final int BACKLOG = 512;
   private static final int BUFFER_BYTES = 8 << 10;
 
-  /// Headers that are about one connection, and those that the client sets itself.
+  /// Headers that are not forwarded: hop-by-hop headers, and those that the HTTP client sets.
   private static final Set<String> OWN =
       Set.of(
           "connection",
@@ -99,9 +99,9 @@ public final class V2Proxy implements AutoCloseable {
 
   /// Opens the client ports.
   ///
-  /// @param peerUrls of members that can tell who the others are
-  /// @param tls for secure listeners
-  /// @param probe asks members of Kvorum who they are
+  /// @param peerUrls the peer URLs to fetch the member list from
+  /// @param tls the TLS for secure listeners
+  /// @param probe fetches the member list from Kvorum members
   public static V2Proxy start(
       NodeConfig config, List<URI> peerUrls, @Nullable ServerTls tls, V2MemberLookup.Probe probe) {
     var proxy = new V2Proxy(config, peerUrls, probe);
@@ -147,7 +147,7 @@ public final class V2Proxy implements AutoCloseable {
     return server;
   }
 
-  /// Follows who the members are.
+  /// Keeps the member list up to date.
   private void refresh() {
     try {
       while (true) {
@@ -179,7 +179,7 @@ public final class V2Proxy implements AutoCloseable {
       if (tls != null
           && exchange instanceof HttpsExchange secure
           && tls.refusal(secure.getSSLSession(), exchange.getRemoteAddress()) != null) {
-        // Its certificate was good when the session began that it resumes.
+        // The client resumed a session whose certificate is no longer valid.
         return;
       }
       if (!room.tryAcquire()) {
@@ -246,7 +246,7 @@ public final class V2Proxy implements AutoCloseable {
     answer(exchange, 502, "httpproxy: unable to get response from any endpoint");
   }
 
-  /// Nobody knows what a write did that was sent and not answered.
+  /// Whether a retry is safe. A write that was sent but not answered may have been applied.
   private static boolean mayRepeat(String method, IOException failure) {
     return method.equals("GET")
         || method.equals("HEAD")
@@ -278,7 +278,7 @@ public final class V2Proxy implements AutoCloseable {
     return request.build();
   }
 
-  /// Passes an answer on as it comes: some come bit by bit, without end.
+  /// Streams a response to the client as it arrives, because watch responses may never end.
   private static void copy(HttpResponse<InputStream> response, HttpExchange exchange)
       throws IOException {
     response

@@ -1,4 +1,4 @@
-/// The v2 proxy, as etcd's: forwards HTTP requests to members.
+/// The v2 proxy, like etcd's: forwards HTTP requests to members.
 @NullMarked
 package io.kvorum.node.proxy.v2;
 
