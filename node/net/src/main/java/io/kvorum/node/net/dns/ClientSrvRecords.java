@@ -4,34 +4,34 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/// Where DNS says that clients are served: `_etcd-client-ssl._tcp` by `https`, then
-/// `_etcd-client._tcp` by `http`, both together.
+/// The client endpoints in a domain's SRV records: those in `_etcd-client-ssl._tcp` (`https`),
+/// followed by those in `_etcd-client._tcp` (`http`).
 public sealed interface ClientSrvRecords {
 
-  /// Who serves.
+  /// The endpoints that were found.
   ///
-  /// @param endpoints those by TLS first, and each kind in the order in which it is to be tried
+  /// @param endpoints TLS endpoints first, and each group in the order to try
   record Listed(List<Service> endpoints) implements ClientSrvRecords {
     public Listed {
       endpoints = List.copyOf(endpoints);
     }
   }
 
-  /// Nobody is listed, or no name server says so.
+  /// There are no records, or no name server answered.
   record None(String reason) implements ClientSrvRecords {}
 
-  /// One place where clients are served.
+  /// One client endpoint.
   record Service(boolean secure, SrvTarget target) {
-    /// As a URL.
+    /// Returns the endpoint as a URL.
     public String url() {
       String host = target.host().indexOf(':') < 0 ? target.host() : "[" + target.host() + "]";
       return (secure ? "https://" : "http://") + host + ":" + target.port();
     }
   }
 
-  /// Asks the name servers of this machine.
+  /// Queries this machine's name servers.
   ///
-  /// @param suffix behind the usual names of the services, if any
+  /// @param suffix appended to the service names, if not empty
   static ClientSrvRecords find(String domain, String suffix, RandomGenerator random) {
     SrvLookup records = SrvLookup.ofThisMachine();
     var endpoints = new ArrayList<Service>();

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the addresses of hosts for a gRPC channel, and again when a connection is lost. Names are
-/// looked up on a thread of its own: a name server may be slow.
+/// Resolves host names for a gRPC channel, and again when a connection is lost. Lookups run on a
+/// separate thread, because DNS may be slow.
 public final class HostNameResolver extends NameResolver {
 
   private final SynchronizationContext channel;
@@ -25,7 +25,7 @@ public final class HostNameResolver extends NameResolver {
   private boolean looking;
   private boolean again;
 
-  /// @param hosts unresolved, at least one; asked for at each look-up
+  /// @param hosts supplies at least one unresolved address; called for each lookup
   public HostNameResolver(SynchronizationContext channel, Supplier<List<InetSocketAddress>> hosts) {
     this.channel = channel;
     this.hosts = hosts;
@@ -105,8 +105,8 @@ public final class HostNameResolver extends NameResolver {
     listener = null;
   }
 
-  /// Host and port as they stand in a URL. Of a name with an underscore gRPC would take the port
-  /// for a part, and find no certificate that is for such a host: it stands alone.
+  /// Returns `host:port`. A name with an underscore gets no port: gRPC would treat the port as part
+  /// of the name, and no certificate would match.
   private static String authority(InetSocketAddress host) {
     String name = host.getHostString();
     return name.indexOf('_') >= 0

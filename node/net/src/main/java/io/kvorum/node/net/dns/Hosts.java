@@ -12,13 +12,13 @@ import java.net.UnknownHostException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Ways to hosts whatever they are called. gRPC and the JDK's HTTP client take a name with an
-/// underscore for none, but Docker Compose gives such, and they resolve like others.
+/// Connects to hosts whose names have an underscore. gRPC and the JDK's HTTP client reject such
+/// names, but Docker Compose generates them, and they resolve normally.
 public final class Hosts extends NameResolverProvider {
 
   private static final String SCHEME = "kvorum-host";
 
-  /// Below the resolver of DNS, which stays the one for targets without a scheme.
+  /// Below the DNS resolver, which stays the default for targets without a scheme.
   private static final int PRIORITY = 0;
 
   static {
@@ -27,7 +27,7 @@ public final class Hosts extends NameResolverProvider {
 
   private Hosts() {}
 
-  /// What a gRPC channel to this host and port is built for.
+  /// Returns the gRPC target for a host and port.
   public static String target(String host, int port) {
     try {
       return new URI(SCHEME, null, "/" + port + "/" + host, null).toString();
@@ -36,10 +36,10 @@ public final class Hosts extends NameResolverProvider {
     }
   }
 
-  /// The URL as the JDK's HTTP client takes it: with the address of the host, where its name is one
-  /// that it refuses. Blocks while the name is looked up.
+  /// Returns a URL that the JDK's HTTP client accepts. A host name that it would reject is replaced
+  /// by its address, which blocks for the lookup.
   ///
-  /// @throws ConnectException when there is no such host, as that client does
+  /// @throws ConnectException if the host is unknown, as that client does
   public static URI dialable(URI url) throws ConnectException {
     if (url.getHost() != null || url.getRawAuthority() == null) {
       return url;
@@ -55,7 +55,7 @@ public final class Hosts extends NameResolverProvider {
             .replaceFirst("//[^:/?#]*", "//" + (host.indexOf(':') < 0 ? host : "[" + host + "]")));
   }
 
-  /// Where an `http` or `https` URL leads, unresolved.
+  /// Returns the unresolved host and port of an `http` or `https` URL.
   public static InetSocketAddress place(URI url) {
     int usual = "https".equals(url.getScheme()) ? 443 : 80;
     if (url.getHost() != null) {

@@ -8,16 +8,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// How a short name becomes a whole one: `search` and `options ndots:` of resolv.conf, which the
-/// JDK's DNS client passes over.
+/// Expands short names by `search` and `options ndots:` in resolv.conf, which the JDK's DNS client
+/// ignores.
 ///
-/// @param suffixes domains to try behind a name
-/// @param dots a name with so many is tried as it is before that
+/// @param suffixes the domains to append to a name
+/// @param dots a name with at least this many dots is first tried as it is
 record SearchList(List<String> suffixes, int dots) {
 
   private static final Path FILE = Path.of("/etc/resolv.conf");
 
-  /// More than this the C library does not take either.
+  /// The same limit as in the C library.
   private static final int MAX_SUFFIXES = 6;
 
   private static final int MAX_DOTS = 15;
@@ -26,7 +26,7 @@ record SearchList(List<String> suffixes, int dots) {
     suffixes = List.copyOf(suffixes);
   }
 
-  /// That of this machine; empty where there is no such file.
+  /// Reads this machine's search list. It is empty if there is no resolv.conf.
   static SearchList ofThisMachine() {
     try (Stream<String> lines = Files.lines(FILE)) {
       return parse(lines.toList());
@@ -35,7 +35,7 @@ record SearchList(List<String> suffixes, int dots) {
     }
   }
 
-  /// Reads the lines of a file; the last `search` or `domain` wins, as everywhere.
+  /// Parses resolv.conf. The last `search` or `domain` line wins.
   static SearchList parse(List<String> lines) {
     List<String> suffixes = List.of();
     int dots = 1;
@@ -61,7 +61,7 @@ record SearchList(List<String> suffixes, int dots) {
     return dots;
   }
 
-  /// The whole names that a name may stand for, in the order in which they are tried.
+  /// Returns the fully qualified candidates for a name, in the order to try.
   List<String> whole(String name) {
     if (name.endsWith(".")) {
       return List.of(name);

@@ -2,10 +2,10 @@ package io.kvorum.node.net.dns;
 
 import java.util.List;
 
-/// What DNS says about a service.
+/// The result of an SRV lookup.
 public sealed interface SrvAnswer {
 
-  /// Where it is: at least one place, sorted.
+  /// At least one target, sorted.
   record Found(List<SrvTarget> targets) implements SrvAnswer {
     public Found {
       targets = List.copyOf(targets);
@@ -15,6 +15,6 @@ public sealed interface SrvAnswer {
   /// There are no such records.
   record Missing(String name) implements SrvAnswer {}
 
-  /// No server gave an answer; another time one may.
+  /// No server answered. A retry may succeed.
   record Silent(String name, String why) implements SrvAnswer {}
 }

@@ -14,13 +14,12 @@ import javax.naming.directory.Attribute;
 import javax.naming.directory.Attributes;
 import javax.naming.directory.InitialDirContext;
 
-/// Asks the name servers of this machine for SRV records, by the DNS client that the JDK has behind
-/// its naming interface. It knows resolv.conf's `nameserver`, tries them in turn, and turns to TCP
-/// for long answers. The property `java.naming.provider.url` (`dns://address:port`) names another
-/// server.
+/// Looks up SRV records with the JDK's JNDI DNS client. That client tries the `nameserver` entries
+/// of resolv.conf in turn, and uses TCP for long responses. The property `java.naming.provider.url`
+/// (`dns://address:port`) selects another server.
 public final class SrvLookup {
 
-  /// The first try waits so long; each further one twice as long.
+  /// The timeout of the first try. It doubles for each retry.
   private static final String FIRST_WAIT_MILLIS = "1000";
 
   private static final String TRIES = "3";
@@ -67,14 +66,14 @@ public final class SrvLookup {
         context.close();
       }
     } catch (NameNotFoundException | InvalidNameException | OperationNotSupportedException none) {
-      // A server that refuses to speak of a name has answered, too: it will say so each time.
+      // A refused query also counts as missing, because a retry would be refused too.
       return new SrvAnswer.Missing(name);
     } catch (NamingException | IllegalArgumentException failure) {
       return new SrvAnswer.Silent(name, why(failure));
     }
   }
 
-  @SuppressWarnings("JdkObsolete") // The naming interface takes nothing else.
+  @SuppressWarnings("JdkObsolete") // JNDI requires a Hashtable.
   private static Hashtable<String, String> environment() {
     var environment = new Hashtable<String, String>();
     environment.put(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");

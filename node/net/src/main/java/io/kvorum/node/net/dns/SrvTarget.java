@@ -5,7 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/// Where a service is: what one SRV record says. The host has no dot at its end.
+/// One SRV record. The host has no trailing dot.
 public record SrvTarget(int priority, int weight, int port, String host)
     implements Comparable<SrvTarget> {
 
@@ -15,9 +15,9 @@ public record SrvTarget(int priority, int weight, int port, String host)
           .thenComparingInt(SrvTarget::port)
           .thenComparingInt(SrvTarget::weight);
 
-  /// Reads `priority weight port host.`, as the JDK writes a record.
+  /// Parses `priority weight port host.`, the JDK's format of a record.
   ///
-  /// @throws IllegalArgumentException when it is something else
+  /// @throws IllegalArgumentException if it is malformed
   static SrvTarget parse(String record) {
     String[] words = record.strip().split("\\s+", -1);
     if (words.length != 4) {
@@ -31,8 +31,7 @@ public record SrvTarget(int priority, int weight, int port, String host)
         host.endsWith(".") ? host.substring(0, host.length() - 1) : host);
   }
 
-  /// As a client should try them: the lowest priority first, and among equals one with twice the
-  /// weight comes first twice as often.
+  /// Orders targets for a client: by ascending priority, and randomly by weight within a priority.
   public static List<SrvTarget> shuffled(List<SrvTarget> targets, RandomGenerator random) {
     var left = new ArrayList<>(targets);
     left.sort(null);
@@ -48,7 +47,7 @@ public record SrvTarget(int priority, int weight, int port, String host)
     return shuffled;
   }
 
-  /// One of several; those without weight come up now and then, too.
+  /// Picks a target randomly by weight. One with weight zero is still picked occasionally.
   private static SrvTarget drawn(List<SrvTarget> targets, RandomGenerator random) {
     int ticket = random.nextInt(targets.stream().mapToInt(target -> target.weight() + 1).sum());
     for (SrvTarget target : targets) {

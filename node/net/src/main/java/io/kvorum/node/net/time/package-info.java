@@ -1,4 +1,4 @@
-/// Parses durations in Go's syntax, in which every program here takes its timeouts.
+/// Parses durations in Go's syntax, which all of Kvorum's programs use for timeouts.
 @NullMarked
 package io.kvorum.node.net.time;
 

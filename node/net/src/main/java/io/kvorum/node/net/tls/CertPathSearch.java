@@ -19,22 +19,21 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Looks for a path from a certificate up to one that is trusted, by what was shown with it.
+/// Searches for a path from a certificate to a trusted one, through the presented chain.
 ///
-/// Every certificate of the path must be valid now and allow what the first one is shown for, the
-/// trusted one included. Those above must be allowed to sign what is below. A trusted certificate
-/// needs nobody above it, and proves itself.
+/// Every certificate in the path, including the trusted one, must be valid now and allow the leaf's
+/// purpose. Each issuer must be allowed to sign the certificates below it. A trusted certificate
+/// needs no issuer.
 ///
-/// Several paths are possible where authorities have one name or signed each other; one that is
-/// sound is enough.
+/// There may be several paths if CAs share a name or are cross-signed. One valid path is enough.
 final class CertPathSearch {
 
-  /// Far more than honest chains need, and little work for who sends others.
+  /// Far more than real chains need. It bounds the work that a malicious chain can cause.
   private static final int MAX_SIGNATURE_CHECKS = 100;
 
   private static final int MIN_RSA_BITS = 1_024;
 
-  /// Bit 5 of the key usage.
+  /// The key usage bit `keyCertSign`.
   private static final int SIGNS_CERTIFICATES = 5;
 
   private static final String ANY_PURPOSE = "2.5.29.37.0";
@@ -43,7 +42,7 @@ final class CertPathSearch {
 
   private static final int HOST_NAME = 2;
 
-  /// Mailboxes, URIs and addresses.
+  /// The name types of email addresses, URIs and IP addresses.
   private static final Set<Object> CONSTRAINED_NAMES = Set.of(1, 6, 7);
 
   private static final int ASCII_TEXT = 0x16;
@@ -66,14 +65,14 @@ final class CertPathSearch {
   private final Instant now = Instant.now();
   private int signatureChecks;
 
-  /// @param shown the certificate, and what may lie between it and a trusted one
+  /// @param shown the leaf certificate, followed by possible intermediates
   CertPathSearch(Set<X509Certificate> trusted, List<X509Certificate> shown, KeyPurpose purpose) {
     this.trusted = trusted;
     this.shown = shown;
     this.purpose = purpose;
   }
 
-  /// @throws CertificateException says which certificate is to blame, and why
+  /// @throws CertificateException naming the invalid certificate and the reason
   void require() throws CertificateException {
     String refusal = refusal(List.of(shown.getFirst()));
     if (refusal != null) {
@@ -81,8 +80,7 @@ final class CertPathSearch {
     }
   }
 
-  /// Why the path does not lead to a trusted certificate, whoever is put above it; null when it
-  /// does.
+  /// Returns why the path cannot be extended to a trusted certificate, or null if it can.
   private @Nullable String refusal(List<X509Certificate> path) {
     X509Certificate last = path.getLast();
     String flaw = flaw(last);
@@ -120,7 +118,7 @@ final class CertPathSearch {
         : first;
   }
 
-  /// Names are compared by their bytes: those that only look alike are different ones to etcd.
+  /// Compares names by their bytes, as etcd does. Names that only look alike are different.
   private boolean hasSigned(X509Certificate issuer, X509Certificate certificate) {
     if (!Arrays.equals(
             issuer.getSubjectX500Principal().getEncoded(),
@@ -136,7 +134,7 @@ final class CertPathSearch {
     }
   }
 
-  /// What is wrong with a certificate wherever it stands.
+  /// Returns a certificate's defect that is independent of its position in the path, or null.
   private @Nullable String flaw(X509Certificate certificate) {
     if (now.isAfter(certificate.getNotAfter().toInstant())) {
       return "expired at " + certificate.getNotAfter().toInstant();
@@ -163,9 +161,9 @@ final class CertPathSearch {
     }
   }
 
-  /// What keeps a certificate from vouching for those below it.
+  /// Returns why a certificate cannot be the CA of those below it, or null.
   private @Nullable String flawAsAuthority(X509Certificate authority, List<X509Certificate> below) {
-    // Version 1 had no way to tell who is an authority; it counts if it is trusted.
+    // Version 1 has no basic constraints. It counts as a CA if it is trusted.
     boolean old = authority.getVersion() < 3 && trusted.contains(authority);
     if (!old && authority.getBasicConstraints() < 0) {
       return "is not a CA, but has signed another certificate";
@@ -184,8 +182,8 @@ final class CertPathSearch {
         : "has name constraints that exclude the names of " + first.getSubjectX500Principal();
   }
 
-  /// Whether the names of a certificate are within the constraints of an authority above it. As for
-  /// etcd, its own alternative names must be, too.
+  /// Whether a certificate's names satisfy a CA's name constraints. As in etcd, the CA's own
+  /// alternative names must satisfy them too.
   private static boolean mayVouchFor(X509Certificate authority, X509Certificate certificate) {
     if (authority.getExtensionValue(NAME_CONSTRAINTS) == null) {
       return true;
@@ -199,7 +197,7 @@ final class CertPathSearch {
       selector.setPathToNames(names);
       return selector.match(authority);
     } catch (CertificateParsingException | IOException | IndexOutOfBoundsException unreadable) {
-      // The JDK looks for the first letter of an empty constraint.
+      // The JDK throws on an empty constraint.
       return false;
     }
   }
@@ -218,7 +216,7 @@ final class CertPathSearch {
     return names;
   }
 
-  /// As text in DER: from a mere text the JDK takes no `*` and no `_`.
+  /// Encodes a host name in DER, because the JDK rejects `*` and `_` in the string form.
   private static byte[] encoded(String host) {
     byte[] text = host.getBytes(StandardCharsets.ISO_8859_1);
     var encoded = new ByteArrayOutputStream();
@@ -231,7 +229,7 @@ final class CertPathSearch {
     return encoded.toByteArray();
   }
 
-  /// Whether a certificate is signed in a way that nobody can forge today.
+  /// Whether a certificate's signature algorithm is still considered secure.
   private static boolean isProof(X509Certificate certificate) {
     if (!certificate.getSigAlgName().equals("RSASSA-PSS")) {
       return PROOFS.contains(certificate.getSigAlgName());

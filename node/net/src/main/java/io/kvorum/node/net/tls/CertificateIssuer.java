@@ -26,7 +26,7 @@ import javax.security.auth.x500.X500Principal;
 /// @param name the subject of the issuer's own certificate
 public record CertificateIssuer(X500Principal name, PrivateKey key) {
 
-  /// From this year on a certificate writes its dates in four digits.
+  /// From this year on, certificates use four-digit years.
   private static final int YEAR_OF_LONG_DATES = 2050;
 
   private static final byte[] ECDSA_WITH_SHA256 =
@@ -43,7 +43,7 @@ public record CertificateIssuer(X500Principal name, PrivateKey key) {
   private static final byte[] AUTHORITY_KEY = oid(0x55, 0x1D, 0x23);
   private static final int KEY_ID = 0x80;
 
-  /// Whom a certificate is for, and when.
+  /// The subject, key and validity period of a certificate.
   public record Subject(X500Principal name, PublicKey key, Instant from, Instant until) {}
 
   public static KeyPair newKeys() throws GeneralSecurityException {
@@ -52,7 +52,7 @@ public record CertificateIssuer(X500Principal name, PrivateKey key) {
     return generator.generateKeyPair();
   }
 
-  /// The certificate of an authority, as PEM.
+  /// Issues a CA certificate, as PEM.
   public String authority(Subject subject) throws GeneralSecurityException {
     byte[] signsCertificates = bits(1, new byte[] {0x06});
     return sign(
@@ -65,9 +65,9 @@ public record CertificateIssuer(X500Principal name, PrivateKey key) {
                 SUBJECT_KEY, Der.encode(Der.OCTETS, Der.encode(Der.OCTETS, id(subject.name()))))));
   }
 
-  /// A certificate for servers and clients, as PEM.
+  /// Issues a certificate for servers and clients, as PEM.
   ///
-  /// @param hosts names and addresses; without any it is good for a client only
+  /// @param hosts names and addresses; if empty, it is only a client certificate
   public String leaf(Subject subject, List<String> hosts) throws GeneralSecurityException {
     byte[] signsAndEnciphers = bits(5, new byte[] {(byte) 0xA0});
     byte[] uses =
@@ -85,8 +85,8 @@ public record CertificateIssuer(X500Principal name, PrivateKey key) {
                 : Der.sequence(ALTERNATIVE_NAMES, Der.encode(Der.OCTETS, names(hosts)))));
   }
 
-  /// Strict clients, such as Python's, demand that an authority's key has an ID. It is taken from
-  /// the name, so an authority with another key needs another name.
+  /// Returns a CA's key identifier, which strict clients such as Python's require. It is derived
+  /// from the name, so a CA with a new key needs a new name.
   private static byte[] id(X500Principal authority) throws GeneralSecurityException {
     return MessageDigest.getInstance("SHA-256").digest(authority.getEncoded());
   }

@@ -11,11 +11,10 @@ import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.util.List;
 
-/// Whom a plane takes of those that its authorities trust: who is not revoked, and has one of the
-/// names that were asked for.
+/// Further checks of a trusted certificate: it must not be revoked, and must have an allowed name.
 ///
-/// @param revocations the file that lists them; empty: nobody is revoked
-/// @param commonNames empty: any will do, and so with host names
+/// @param revocations the CRL file; empty for none
+/// @param commonNames the allowed common names; empty allows any, as for `hostnames`
 public record CertificateRules(
     String revocations, List<String> commonNames, List<String> hostnames) {
 
@@ -32,7 +31,7 @@ public record CertificateRules(
     }
   }
 
-  /// Read on every handshake: whoever revokes a certificate writes the file and is done.
+  /// Reads the CRL on every handshake, so that a new file takes effect at once.
   private void checkRevocation(X509Certificate[] chain) throws CertificateException {
     try (InputStream in = Files.newInputStream(Path.of(revocations))) {
       var list = (X509CRL) CertificateFactory.getInstance("X.509").generateCRL(in);

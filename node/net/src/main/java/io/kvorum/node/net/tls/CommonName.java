@@ -17,8 +17,8 @@ public final class CommonName {
 
   private CommonName() {}
 
-  /// Of the certificate that the other side of a connection has shown; empty when there is no such
-  /// name, no certificate, or no TLS.
+  /// Returns the common name of the peer's certificate. It is empty if there is no name, no
+  /// certificate or no TLS.
   public static String of(@Nullable SSLSession session) {
     if (session == null) {
       return "";
@@ -41,7 +41,7 @@ public final class CommonName {
       for (Rdn part : new LdapName(subject.getName()).getRdns().reversed()) {
         Attribute names = part.toAttributes().get("CN");
         if (names != null) {
-          // Names within one part have no order, so none of them is the last.
+          // The names in one RDN are unordered, so none of them is the last.
           return names.size() == 1 && names.get() instanceof String name ? name : "";
         }
       }

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// Just enough of DER to put an old key format into the one the JDK reads, and to write a
+/// Just enough DER to convert old key formats to the one that the JDK reads, and to write a
 /// certificate.
 final class Der {
 
@@ -18,10 +18,10 @@ final class Der {
   static final int LONG_DATE = 0x18;
   static final int SEQUENCE = 0x30;
 
-  /// The first of a value's parts that are told apart by numbers.
+  /// The context-specific tag 0.
   static final int TAGGED = 0xA0;
 
-  /// Kinds of alternative names of a certificate.
+  /// The tags of subject alternative names.
   static final int HOST_NAME = 0x82;
 
   static final int ADDRESS_NAME = 0x87;
@@ -77,9 +77,9 @@ final class Der {
     return encoded.toByteArray();
   }
 
-  /// The values that stand one after the other.
+  /// Decodes consecutive values.
   ///
-  /// @throws IllegalArgumentException when the bytes are no DER
+  /// @throws IllegalArgumentException if the bytes are not valid DER
   static List<Value> decode(byte[] bytes) {
     var values = new ArrayList<Value>();
     int at = 0;

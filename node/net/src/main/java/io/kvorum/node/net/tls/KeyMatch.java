@@ -10,11 +10,10 @@ import java.security.interfaces.RSAPublicKey;
 import java.util.Arrays;
 import java.util.Optional;
 
-/// Whether a private key belongs to the public one of a certificate.
+/// Checks whether a private key matches a certificate's public key.
 public record KeyMatch(PrivateKey key, PublicKey certified) {
 
-  /// What both keys say is compared where that is enough: a signature takes a tenth of a second in
-  /// a JVM that has just begun.
+  /// Compares the key material where possible, because a signature takes 100 ms on a cold JVM.
   public boolean holds() {
     if (key instanceof RSAPrivateKey rsa && certified instanceof RSAPublicKey shown) {
       return rsa.getModulus().equals(shown.getModulus());
@@ -24,12 +23,12 @@ public record KeyMatch(PrivateKey key, PublicKey certified) {
         .orElseGet(this::signs);
   }
 
-  /// The public key that most tools write into the file of an elliptic curve's private one.
+  /// Returns the public key that most tools embed in an EC private key.
   private Optional<byte[]> ownPublicPart() {
     if (!(key instanceof ECPrivateKey)) {
       return Optional.empty();
     }
-    // PKCS #8 holds the version, the algorithm, and the key as SEC 1 has it.
+    // PKCS #8 holds the version, the algorithm, and the key in SEC 1 format.
     byte[] sec1 = Der.decode(Der.decode(key.getEncoded()).getFirst().content()).get(2).content();
     return Der.decode(Der.decode(sec1).getFirst().content()).stream()
         .filter(part -> part.tag() == Der.PUBLIC_KEY)
@@ -52,7 +51,7 @@ public record KeyMatch(PrivateKey key, PublicKey certified) {
       signature.update(probe);
       return signature.verify(signed);
     } catch (GeneralSecurityException _) {
-      // A key of another kind fails already when it signs or verifies.
+      // A key of another type already fails to sign or verify.
       return false;
     }
   }

@@ -1,6 +1,6 @@
 package io.kvorum.node.net.tls;
 
-/// What a certificate is shown for, as its extended key usages call it.
+/// The purpose of a certificate, as an extended key usage.
 enum KeyPurpose {
   CLIENT("clientAuth", "1.3.6.1.5.5.7.3.2"),
   SERVER("serverAuth", "1.3.6.1.5.5.7.3.1");

@@ -20,10 +20,11 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Reads PEM text: certificates, and unencrypted keys in the forms that tools write.
+/// Reads PEM text: certificates, and unencrypted keys in the common formats.
 ///
-/// The JDK reads private keys in PKCS #8 alone. RSA's own form (PKCS #1) and that of elliptic
-/// curves (SEC 1) are put into it. What is wrong with a text is said as what the text "holds".
+/// The JDK reads only PKCS #8 private keys, so PKCS #1 (RSA) and SEC 1 (EC) keys are converted.
+/// Error messages omit their subject ("holds no certificate"), so that callers can add the file
+/// name.
 public final class Pem {
 
   private static final Pattern BLOCK =
@@ -61,7 +62,7 @@ public final class Pem {
     return certificates;
   }
 
-  /// One block, such as a `CERTIFICATE` or a `PRIVATE KEY`.
+  /// Encodes one PEM block, such as a `CERTIFICATE` or a `PRIVATE KEY`.
   public static String text(String what, byte[] bytes) {
     String body =
         Base64.getMimeEncoder(64, "\n".getBytes(StandardCharsets.US_ASCII)).encodeToString(bytes);
@@ -166,7 +167,7 @@ public final class Pem {
       try {
         return reading.read(KeyFactory.getInstance(algorithm), encoded);
       } catch (InvalidKeySpecException _) {
-        // Another algorithm's key: the next one is tried, and none means failure below.
+        // The key has another algorithm. Try the next one, and fail below if none fits.
       } catch (GeneralSecurityException e) {
         throw new IllegalStateException("every JDK has " + algorithm, e);
       }

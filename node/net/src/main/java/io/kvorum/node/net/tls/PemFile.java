@@ -58,7 +58,7 @@ public final class PemFile {
     return in(Pem::publicKey);
   }
 
-  /// The public half of an RSA key; of others it can't be had from the private one alone.
+  /// Derives the public key from an RSA private key. Other key types do not support that here.
   public PublicKey publicKeyOfPrivate() {
     if (key() instanceof RSAPrivateCrtKey rsa) {
       try {

@@ -6,13 +6,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What one side of a TLS connection shows, out of a file as people have them: with a certificate
-/// twice, with one too many, or in another order. The JDK takes none of these.
+/// Builds the chain to present from a certificate file. Real files have duplicates, extra
+/// certificates or the wrong order, all of which the JDK rejects.
 public final class PresentedChain {
 
   private PresentedChain() {}
 
-  /// The first of the file, and those that vouch for it, each for the one before.
+  /// Returns the file's first certificate, followed by its issuers in order.
   public static List<X509Certificate> of(List<X509Certificate> file) {
     var chain = new ArrayList<>(List.of(file.getFirst()));
     for (X509Certificate next = issuer(file, chain); next != null; next = issuer(file, chain)) {

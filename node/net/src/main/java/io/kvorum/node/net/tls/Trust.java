@@ -20,11 +20,11 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/// Whom one side of a TLS connection trusts, by the rules of Go's `x509.Verify`: a file of
-/// authorities means the same here as to etcd.
+/// A trust manager that follows the rules of Go's `x509.Verify`, so that a CA file means the same
+/// here as in etcd.
 ///
-/// The JDK's own trust managers ask nothing of the authorities themselves. They would trust one
-/// that has expired, or that was made for other names or purposes.
+/// The JDK's trust managers do not check the CA certificates themselves. They would trust one that
+/// has expired, or that is restricted to other names or purposes.
 public final class Trust extends X509ExtendedTrustManager {
 
   private static final int HOST_NAME = 2;
@@ -33,7 +33,7 @@ public final class Trust extends X509ExtendedTrustManager {
   private final @Nullable Set<X509Certificate> authorities;
   private final Rule rule;
 
-  /// What else is asked of certificates that are trusted.
+  /// An additional check of trusted certificates.
   @FunctionalInterface
   public interface Rule {
     void check(X509Certificate[] shown) throws CertificateException;
@@ -44,17 +44,17 @@ public final class Trust extends X509ExtendedTrustManager {
     this.rule = rule;
   }
 
-  /// In whom these authorities vouch for, and in each of these certificates itself.
+  /// Trusts these certificates, and those that they have issued.
   public static Trust in(Collection<X509Certificate> authorities, Rule rule) {
     return new Trust(new LinkedHashSet<>(authorities), rule);
   }
 
-  /// In whoever it is: what is left is that nobody else reads along.
+  /// Trusts any certificate. The connection is encrypted but not authenticated.
   public static Trust inEverybody(Rule rule) {
     return new Trust(null, rule);
   }
 
-  /// Those that come with the JVM. Reading them takes a while.
+  /// Returns the CAs in the JVM's trust store. Reading them is slow.
   public static List<X509Certificate> machineAuthorities() {
     try {
       var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
@@ -70,8 +70,8 @@ public final class Trust extends X509ExtendedTrustManager {
     }
   }
 
-  /// Whether a certificate is for a host: `*` stands for one label at the beginning, and the
-  /// subject does not count.
+  /// Whether a certificate's alternative names match a host. `*` matches one leading label. The
+  /// subject is ignored.
   public static boolean isFor(String host, X509Certificate certificate) {
     try {
       Collection<List<?>> names = certificate.getSubjectAlternativeNames();
@@ -93,7 +93,7 @@ public final class Trust extends X509ExtendedTrustManager {
         && (value.equalsIgnoreCase(host) || value.equalsIgnoreCase(wildcard));
   }
 
-  /// Null when the host is a name.
+  /// Parses an IP address. Returns null if the host is a name.
   private static @Nullable InetAddress address(String host) {
     boolean enclosed = host.startsWith("[") && host.endsWith("]");
     try {
@@ -103,8 +103,8 @@ public final class Trust extends X509ExtendedTrustManager {
     }
   }
 
-  /// @param host that the certificate must be for; null: any will do
-  /// @throws CertificateException says which certificate is to blame, and why
+  /// @param host the host that the certificate must match; null for any
+  /// @throws CertificateException naming the invalid certificate and the reason
   void require(X509Certificate[] shown, KeyPurpose purpose, @Nullable String host)
       throws CertificateException {
     if (authorities != null) {
@@ -126,7 +126,7 @@ public final class Trust extends X509ExtendedTrustManager {
         : names.stream().map(name -> String.valueOf(name.get(1))).toList();
   }
 
-  // ---- As the JDK asks
+  // ---- The JDK's callbacks
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
@@ -169,7 +169,7 @@ public final class Trust extends X509ExtendedTrustManager {
     require(chain, KeyPurpose.SERVER, null);
   }
 
-  /// No certificate is for a host that nobody named.
+  /// Replaces an unknown host by a placeholder that no certificate matches.
   private static String dialled(@Nullable String host) {
     return host == null ? "a host without a name" : host;
   }
