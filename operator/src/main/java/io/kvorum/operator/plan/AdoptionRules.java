@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 /// Otherwise two clusters could serve behind one Service.
 final class AdoptionRules {
 
-  /// Why a volume without a record gets one.
+  /// The reason for creating a StoreMember for an existing volume.
   static final String TAKEN_UP = "its volume already exists";
 
   private AdoptionRules() {}

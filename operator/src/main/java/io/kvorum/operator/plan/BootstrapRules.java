@@ -21,8 +21,8 @@ final class BootstrapRules {
     return Optional.of(seed.map(member -> start(s, member)).orElseGet(() -> announce(s)));
   }
 
-  /// The first member's record fixes its peer URL. So none is made while the Pod would be refused:
-  /// the edit that fixes the spec may change the URL's scheme.
+  /// The first member's StoreMember fixes its peer URL. So it is not created while the Pod would be
+  /// rejected, because the edit that fixes the spec may change the URL's scheme.
   private static Step announce(Situation s) {
     if (!s.observed().refused().pod().isEmpty()) {
       return new Step.Wait(s.observed().refused().pod());
@@ -76,7 +76,8 @@ final class BootstrapRules {
     };
   }
 
-  /// Nobody was told yet that there is a cluster, so nothing is lost with the first volume.
+  /// Restarts the bootstrap. The cluster has not been reported as bootstrapped, so deleting the
+  /// first volume loses nothing.
   private static Step startAgain(Situation s, ObservedMember seed, String why) {
     if (s.operation().isPresent()) {
       return new Step.SaveClusterRecord(s.clusterRecord().finished(), seed.name() + ": " + why);

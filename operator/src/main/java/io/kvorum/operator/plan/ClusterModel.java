@@ -68,7 +68,7 @@ final class ClusterModel {
   private final List<ObservedState.Stray> strays;
   private final List<OperationRequest> requests;
 
-  /// The members that answer without seeing the leader of the others.
+  /// The members that respond but cannot see the others' leader.
   private final Set<String> cutOff = new HashSet<>();
 
   private Instant now;
@@ -136,7 +136,7 @@ final class ClusterModel {
     now = time;
   }
 
-  /// Lets the Pods end that are ending, and those run that are starting. False if there are none.
+  /// Removes the terminating Pods and runs the starting ones. Returns false if there are none.
   boolean completeStartsAndEnds() {
     boolean any = false;
     for (Part part : parts.values()) {
@@ -247,7 +247,7 @@ final class ClusterModel {
             .collect(Collectors.toSet()));
   }
 
-  /// The member in the Pod runs if the store's list has it.
+  /// Starts a Pod. Its member runs only if it is in the member list.
   private void startPod(Part part, String template, PodState.Role role, Set<String> peers) {
     PodState.Present broken = part.broken();
     Optional<MemberListEntry> entry = listed(part).filter(_ -> broken == null);
@@ -314,7 +314,7 @@ final class ClusterModel {
     elect();
   }
 
-  /// A leader that runs stays one. Every member that runs learns who leads, and its own role.
+  /// Keeps a running leader, or else elects one. Updates each running member's leader and role.
   private void elect() {
     List<String> serving = servingVoters();
     int voters = (int) list.stream().filter(listed -> !listed.learner()).count();

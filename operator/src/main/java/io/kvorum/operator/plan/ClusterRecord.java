@@ -20,7 +20,7 @@ public record ClusterRecord(
   /// The kinds of operation. Only one runs at a time.
   public enum Kind {
     BOOTSTRAP_CLUSTER("BootstrapCluster"),
-    /// The cluster is formed of the volumes that are there.
+    /// The cluster is started from existing volumes.
     TAKE_UP_VOLUMES("TakeUpVolumes"),
     ADD_MEMBER("AddMember"),
     REMOVE_MEMBER("RemoveMember"),

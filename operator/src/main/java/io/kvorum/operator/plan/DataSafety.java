@@ -10,7 +10,8 @@ public final class DataSafety {
 
   private DataSafety() {}
 
-  /// Why the step must not be taken; empty when no copy goes with it or enough others are there.
+  /// Why the step is unsafe. Empty if it deletes no copy of the data, or if enough other copies
+  /// exist.
   static Optional<String> objection(Situation s, Step step) {
     return step.copyTaken()
         .filter(member -> !othersHoldTheData(s, member) && mayHoldData(s, member))
@@ -81,7 +82,7 @@ public final class DataSafety {
     return !FailureDetector.dataGone(member).isEmpty();
   }
 
-  /// Whether a member's volume lives only as long as its Pod.
+  /// Whether deleting the member's Pod would also delete its volume.
   public static boolean losesVolumeWithPod(ObservedMember member) {
     return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState claim)
         && goesWithPod(member, claim)

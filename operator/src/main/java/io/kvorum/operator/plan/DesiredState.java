@@ -28,7 +28,7 @@ public record DesiredState(
     IGNORE
   }
 
-  /// The identity of the wanted Pod: two Pods with the same text run the same thing.
+  /// The hashes of the desired Pod. Pods with the same hash are equivalent.
   public record Templates(String http, String https) {
 
     public String of(Scheme peerScheme) {
@@ -39,7 +39,7 @@ public record DesiredState(
     }
   }
 
-  /// Whether volumes are kept that no member uses any more, or whose cluster is deleted.
+  /// Whether volumes are kept after a scale-down, a replacement, or the deletion of the cluster.
   public record Retention(
       boolean keepOnScaleDown, boolean keepOnReplace, boolean keepOnClusterDelete) {}
 

@@ -57,7 +57,7 @@ final class FailureDetector {
     };
   }
 
-  /// The address of a Pod that does not run may be another Pod's by now.
+  /// The IP address of a Pod that is not running may now belong to another Pod.
   private static boolean runs(ObservedMember member) {
     return member.isReady()
         && member.pod() instanceof PodState.Present pod

@@ -12,34 +12,35 @@ import java.util.stream.Stream;
 /// The steps that the operator would take if every step succeeded and nothing else failed. The real
 /// planner chooses each step, against a [ClusterModel].
 ///
-/// @param why what the planner waits for or refuses; with `DONE` why nothing is left to do
+/// @param why the reason for the planner's wait or refusal; for `DONE`, why nothing is left to do
 public record Forecast(List<Entry> entries, End end, String why) {
 
-  /// How far the clock moves while the planner waits. An outage counts only with frequent looks.
+  /// How far the clock advances while the planner waits. An outage is tracked only if it is
+  /// observed often enough.
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(30);
 
-  /// A wait that is longer counts as one forever.
+  /// A longer wait counts as endless.
   private static final Duration LONGEST_WAIT = Duration.ofHours(24);
 
   private static final Duration WEEK = Duration.ofDays(7);
 
-  /// Many times what the longest change of nine members and the longest wait take.
+  /// Far more iterations than the longest change of nine members and the longest wait need.
   private static final int MOST_PASSES = 50_000;
 
-  /// One step, and the cluster right after it.
+  /// One step, and the cluster's state right after it.
   ///
   /// @param leader the name of the leader; empty if there is none
-  /// @param mayFail how many more voters may fail: below 0 the store does not serve, and it is
-  ///   empty before the cluster is formed
-  /// @param at the earliest time of the step, by the waits before it
+  /// @param mayFail how many more voters may fail. It is negative during an outage, and empty
+  ///   before the cluster is bootstrapped.
+  /// @param at the earliest time of the step, given the waits before it
   public record Entry(Step step, String leader, OptionalInt mayFail, Instant at) {}
 
   /// How the forecast ends.
   public enum End {
     DONE,
-    /// The planner waits for something that none of its steps brings about.
+    /// The planner waits for something that it cannot cause itself.
     WAITS,
-    /// The wanted Pod would fail, so the members keep theirs.
+    /// The desired Pod would be rejected, so the members keep their current Pods.
     REFUSED,
     /// What follows depends on data that only members can read.
     UNKNOWN
@@ -76,7 +77,7 @@ public record Forecast(List<Entry> entries, End end, String why) {
             && create.reason().equals(AdoptionRules.TAKEN_UP));
   }
 
-  /// When the renewal of Pods may begin, if one waits for that.
+  /// The start of the next maintenance window, if a rolling restart is waiting for one.
   private static Optional<Instant> nextWindow(DesiredState desired, ObservedState observed) {
     var s = new Situation(desired, observed);
     if (desired.paused()
@@ -92,8 +93,8 @@ public record Forecast(List<Entry> entries, End end, String why) {
         .findFirst();
   }
 
-  /// Lets time pass until the planner does more than note that members are still down. False if it
-  /// never does.
+  /// Advances the clock until the planner does more than record that members are still down.
+  /// Returns false if it never does.
   private static boolean waitOut(
       DesiredState desired, ClusterModel cluster, Step wait, List<Entry> entries) {
     Instant limit = cluster.observe().now().plus(LONGEST_WAIT);

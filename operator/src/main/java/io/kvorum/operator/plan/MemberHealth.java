@@ -3,12 +3,12 @@ package io.kvorum.operator.plan;
 /// A member's response to a status request.
 public sealed interface MemberHealth {
 
-  /// It answers. `leaderId` is empty when it sees no leader.
+  /// The member responds. `leaderId` is empty if it has no leader.
   record Up(String memberId, String leaderId, boolean learner) implements MemberHealth {}
 
-  /// It does not answer, for this reason.
+  /// The member does not respond.
   record Silent(String why) implements MemberHealth {}
 
-  /// It answers for another cluster.
+  /// The member responds with another cluster's ID.
   record WrongCluster(String clusterId) implements MemberHealth {}
 }

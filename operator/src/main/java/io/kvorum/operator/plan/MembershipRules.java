@@ -34,8 +34,8 @@ final class MembershipRules {
     return awaitHealthyVoters(s).or(() -> Optional.of(removeOnRequest(s, victim, reason)));
   }
 
-  /// The cluster remembers the replacement, because the request may be deleted before the old
-  /// volume's fate is decided.
+  /// Saves the replacement in the cluster's record, because the StoreOperation may be deleted
+  /// before the retention policy is applied to the old volume.
   private static Step removeOnRequest(Situation s, ListedMember victim, String reason) {
     if (s.wasReplaced(victim.name())) {
       return remove(s, victim, reason);
@@ -322,7 +322,7 @@ final class MembershipRules {
     if (s.failureDetector().of(learner) instanceof MemberDiagnosis.DataGone(String why)) {
       return why;
     }
-    // By the operator's own clock where possible: that of the API server may differ.
+    // Prefer a time from the operator's own clock, because the API server's may differ.
     Instant limit =
         s.operation()
             .filter(o -> o.kind() == Kind.ADD_MEMBER || o.kind() == Kind.REPLACE_MEMBER)
@@ -333,12 +333,13 @@ final class MembershipRules {
     return late ? "it did not start within " + LEARNER_START_LIMIT.toMinutes() + " minutes" : "";
   }
 
-  /// Runs within the operation that brings the member in, be it for growth or for a replacement.
+  /// Returns the step if the member's add or replace operation is running. Otherwise begins an add
+  /// operation.
   private static Step joining(Situation s, String name, String reason, Step step) {
     return isJoining(s, name) ? step : s.begin(Kind.ADD_MEMBER, name, reason);
   }
 
-  /// Two learners share the operation of either.
+  /// Two learners that join together share one operation.
   private static boolean isJoining(Situation s, String name) {
     return s.operationIs(Kind.REPLACE_MEMBER, name)
         || s.listedMembers().stream()
@@ -370,8 +371,8 @@ final class MembershipRules {
             .orElseGet(() -> begin(s, s.clusterRecord(), Kind.ADD_MEMBER, whyAdd(s))));
   }
 
-  /// A target that can still become a member: the newest serial, without record or with one that
-  /// has no ID and has not lost its volume.
+  /// Whether the target can still become a member. It must have the newest serial. If it has a
+  /// StoreMember, that must have no ID and must not have lost its volume.
   private static boolean isNew(Situation s, String target) {
     ObservedMember there = s.member(target);
     return s.naming().serial(target).orElse(0) == s.clusterRecord().lastSerial()

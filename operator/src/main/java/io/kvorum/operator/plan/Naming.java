@@ -2,8 +2,8 @@ package io.kvorum.operator.plan;
 
 import java.util.OptionalInt;
 
-/// The names of a cluster's parts. A member is called `<cluster>-<serial>`; so are its record, its
-/// Pod and its volume claim. Serials only grow, so no name is ever used twice.
+/// The names of a cluster's objects. A member, its StoreMember, its Pod and its volume claim are
+/// all named `<cluster>-<serial>`. Serials only increase, so a name is never reused.
 public record Naming(String cluster, String namespace) {
 
   public static final int PEER_PORT = 2380;
@@ -42,7 +42,7 @@ public record Naming(String cluster, String namespace) {
     return url.contains(member) && url.equals(peerUrl(member, Scheme.of(url)));
   }
 
-  /// The serial of a member's name, if it is a name of this cluster's members.
+  /// The serial in a member's name; empty if the name is not that of a member of this cluster.
   public OptionalInt serial(String name) {
     if (!name.startsWith(cluster + "-")) {
       return OptionalInt.empty();
@@ -53,7 +53,7 @@ public record Naming(String cluster, String namespace) {
         : OptionalInt.empty();
   }
 
-  /// The member this operator would have given the peer URL to, if it is such a URL.
+  /// The serial in a peer URL; empty if the operator would not have generated that URL.
   public OptionalInt serialOfPeerUrl(String url) {
     int from = url.indexOf("://") + 3;
     int to = url.indexOf('.', from);

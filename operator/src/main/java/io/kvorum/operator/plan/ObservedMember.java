@@ -18,8 +18,8 @@ public record ObservedMember(
     return pod instanceof PodState.Present there ? there.zone() : "";
   }
 
-  /// Whether Kubernetes finds its Pod ready. The Pod of a deleted node keeps its last status for a
-  /// minute: that counts only while the member answers.
+  /// Whether the member's Pod is ready. A Pod on a deleted node keeps its last status for a minute,
+  /// so it counts as ready only while the member responds.
   public boolean isReady() {
     return pod instanceof PodState.Present there
         && there.ready()

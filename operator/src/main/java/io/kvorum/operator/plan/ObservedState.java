@@ -25,7 +25,7 @@ public record ObservedState(
     Refused refused,
     List<OperationRequest> requests) {
 
-  /// The volumes without a record, this cluster's and those an earlier one left.
+  /// The volumes that have no StoreMember, from this cluster and from previous ones.
   public List<String> existingVolumes() {
     return Stream.concat(
             leftovers.volumes().keySet().stream(),
@@ -51,7 +51,7 @@ public record ObservedState(
       boolean deletionWaits,
       boolean volumesMarked) {}
 
-  /// What the seed is told by the ConfigMap it reads at each start.
+  /// The initial cluster state in the ConfigMap that the seed reads at each start.
   public enum BootstrapState {
     ABSENT,
     NEW,
@@ -78,6 +78,6 @@ public record ObservedState(
     }
   }
 
-  /// A Pod without a record.
+  /// A Pod without a StoreMember.
   public record Stray(String name, String uid, boolean terminating) {}
 }

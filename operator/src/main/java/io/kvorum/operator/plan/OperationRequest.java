@@ -15,7 +15,7 @@ public record OperationRequest(
     Progress progress,
     @Nullable Instant startedAt) {
 
-  /// What is asked for.
+  /// The requested action.
   public enum Type {
     MOVE_LEADER("MoveLeader"),
     REPLACE_MEMBER("ReplaceMember");
@@ -35,7 +35,7 @@ public record OperationRequest(
   public enum Phase {
     /// An older request comes first.
     QUEUED("Pending"),
-    /// It is its turn, and the cluster is not fit for it yet.
+    /// The request is first in the queue, but the cluster is not ready for it yet.
     WAITING("Pending"),
     RUNNING("Running"),
     SUCCEEDED("Succeeded"),
@@ -56,15 +56,15 @@ public record OperationRequest(
     }
   }
 
-  /// How far a request has come. `member` and `memberId` are empty until it runs, and never change
-  /// then.
+  /// The progress of a request. `member` and `memberId` are set when it starts running, and never
+  /// change after that.
   public record Progress(
       Phase phase, String reason, String message, String member, String memberId) {
 
-    /// Of a request that the operator has not answered yet.
+    /// The progress of a request that has no status yet.
     public static final Progress NONE = new Progress(Phase.QUEUED, "", "", "", "");
 
-    /// The same member, in another phase.
+    /// A copy in another phase, for the same member.
     public Progress to(Phase next, String nextReason, String nextMessage) {
       return new Progress(next, nextReason, nextMessage, member, memberId);
     }

@@ -19,12 +19,12 @@ final class OperationRules {
   /// How long an operation waits for an unhealthy cluster. An election or a restart takes less.
   private static final Duration WAIT_LIMIT = Duration.ofSeconds(30);
 
-  /// By then a move of the leader has failed, with the wait before it.
+  /// The timeout of a leadership transfer, including the wait before it.
   private static final Duration MOVE_LIMIT = Duration.ofMinutes(1);
 
   private OperationRules() {}
 
-  /// What has to be written into the status of requests.
+  /// The status updates that the StoreOperations need.
   static Stream<Step> answer(Situation s) {
     return s.observed().requests().stream()
         .flatMap(request -> {
@@ -175,7 +175,7 @@ final class OperationRules {
         .formatted(healthy, other.name());
   }
 
-  /// The step that moves the lead as the running request asks.
+  /// The leadership transfer that the running request asks for.
   static Optional<Step> moveLeader(Situation s) {
     return s.requested(OperationRequest.Type.MOVE_LEADER)
         .filter(to -> to.healthy() && !s.leads(to))
@@ -186,7 +186,7 @@ final class OperationRules {
                         from.entry().id(), to.entry().id(), requester(s) + " requested it")));
   }
 
-  /// The request whose turn it is, as messages name it.
+  /// The name of the current request, for messages.
   static String requester(Situation s) {
     return "StoreOperation " + s.request().orElseThrow().name();
   }

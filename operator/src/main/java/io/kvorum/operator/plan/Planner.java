@@ -46,7 +46,7 @@ public final class Planner {
           UpdateRules::renew,
           Planner::finish);
 
-  /// A member that has not answered by then is not about to join.
+  /// A member that has not responded after this time is not expected to join soon.
   private static final Duration JOINS_WITHIN = Duration.ofMinutes(2);
 
   private Planner() {}
@@ -59,7 +59,7 @@ public final class Planner {
             ? Optional.of(new Step.Done("spec.paused is true"))
             : AdoptionRules.begin(situation);
     if (instead.isPresent()) {
-      // StoreOperations get a status even so.
+      // StoreOperations still get their status updates.
       Optional<Step> answer =
           OperationRules.answer(situation)
               .filter(save -> isPossible(situation, save, objections))
@@ -139,7 +139,7 @@ public final class Planner {
               0,
               "volumes must have the cluster's labels and no owner reference"));
     }
-    // The finalizer is the last protection of a volume that has an owner.
+    // Keep the finalizer until no volume has an owner, or garbage collection would delete it.
     if (keeps ? there.deletionWaits() && there.volumesMarked() : !there.deletionWaits()) {
       steps.add(
           support(

@@ -9,9 +9,9 @@ public sealed interface PodState {
   /// There is no Pod.
   record Absent() implements PodState {}
 
-  /// There is a Pod. `exitCode` is that of the container's latest end, `restarts` how often it was
-  /// started again without ever becoming ready since, `initialPeerUrls` those of the members it is
-  /// told of by `--initial-cluster`. `zone` is that of its node, or empty.
+  /// The Pod exists. `exitCode` is from the container's latest termination. `restarts` counts the
+  /// restarts since it was last ready. `initialPeerUrls` are the URLs in `--initial-cluster`.
+  /// `zone` is its node's zone, or empty.
   record Present(
       String uid,
       boolean terminating,
@@ -35,7 +35,7 @@ public sealed interface PodState {
     FINISHED
   }
 
-  /// What its label says the member is to clients.
+  /// The role in the Pod's label, which decides whether it receives client traffic.
   enum Role {
     LEARNER,
     VOTER;
@@ -45,7 +45,7 @@ public sealed interface PodState {
     }
   }
 
-  /// The node it is bound to.
+  /// The state of the Pod's node.
   enum NodeState {
     UNBOUND,
     READY,
@@ -59,7 +59,7 @@ public sealed interface PodState {
     }
   }
 
-  /// Why its container does not run, as far as Kubernetes says.
+  /// Why the container is not running, according to Kubernetes.
   enum Trouble {
     NONE,
     UNSCHEDULABLE,
@@ -67,7 +67,7 @@ public sealed interface PodState {
     CONFIGURATION,
     OUT_OF_MEMORY,
     EVICTED,
-    /// It is on a node, and has been starting or ending for minutes longer than it should.
+    /// The Pod is scheduled, but has been starting or terminating for minutes too long.
     STUCK
   }
 }

@@ -1,6 +1,7 @@
 package io.kvorum.operator.plan;
 
-/// The result of reading external state. It keeps a failed read apart from one that found nothing.
+/// The result of reading external state. It distinguishes a failed read from one that found
+/// nothing.
 public sealed interface ReadResult<T> {
 
   /// The read succeeded.

@@ -22,7 +22,7 @@ final class RecordRules {
           new Step.SaveClusterRecord(
               s.formed(s.observed().clusterId()), "recording the cluster ID"));
     }
-    // The end of an outage is first: the next one must not count from its beginning.
+    // Save ended outages first, so that a new outage is not counted from the old start time.
     return s.observed().members().stream()
         .sorted(Comparator.comparing(m -> m.record().outage() == null || !m.seesLeader()))
         .flatMap(member -> remember(s, member));
@@ -37,8 +37,8 @@ final class RecordRules {
                 member.name(), member.record(), learned, whatIsNew(member.record(), learned)));
   }
 
-  /// A member that ever had an ID proves that the cluster was formed, should the status be lost,
-  /// and so does the ConfigMap.
+  /// Whether the cluster has bootstrapped. If the status was lost, a member ID or the ConfigMap
+  /// still proves it.
   private static boolean formed(Situation s) {
     return s.listKnown()
         || s.wasFormedBefore()
@@ -124,8 +124,8 @@ final class RecordRules {
     return s.listKnown() ? Stream.concat(members, strays(s)) : members;
   }
 
-  /// A first member that is not in the list was made for a volume that was there before it: the
-  /// data under it is not the cluster's to delete.
+  /// Keeps the volume of a seed that never joined. Such a seed was created for an existing volume,
+  /// whose data is not this cluster's to delete.
   private static Stream<Step> cleanUp(Situation s, ObservedMember member) {
     boolean left = member.record().phase() == Phase.GONE;
     String why =
@@ -147,7 +147,8 @@ final class RecordRules {
     return DataSafety.isForeign(member) && member.record().memberId() == null;
   }
 
-  /// An operation about a member ends with it, else its name could be given a second time.
+  /// A member's operation must end before the member is deleted. Otherwise its name could be
+  /// reused.
   private static boolean endsOperation(Situation s, ObservedMember member) {
     return s.operation().filter(o -> o.target().equals(member.name())).isPresent();
   }
@@ -168,7 +169,7 @@ final class RecordRules {
         && s.operation().filter(o -> o.target().equals(member.name())).isEmpty();
   }
 
-  /// The volume goes first: bound to no Pod any more it could be taken by nobody.
+  /// Deletes the volume first, so that nothing can reuse it once the Pod is gone.
   static Step cleanUp(ObservedMember member, boolean keepVolume, String reason) {
     if (!keepVolume
         && member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)

@@ -41,8 +41,8 @@ final class RepairRules {
         .flatMap(member -> Stream.concat(repairVolume(s, member), repairPod(s, member).stream()));
   }
 
-  /// The first member of a formed cluster belongs to it before its ID is written down. So do all
-  /// whose records were restored without their status.
+  /// Whether the member belongs to the cluster. The seed of a bootstrapped cluster does so before
+  /// its ID is recorded. So do all members whose StoreMembers were restored without a status.
   private static boolean belongs(Situation s, ObservedMember member) {
     boolean announced =
         member.record().memberId() != null
@@ -116,7 +116,7 @@ final class RepairRules {
     return Optional.empty();
   }
 
-  /// Whether it sees no leader although no other member is down or restarts.
+  /// Whether the member has no leader although no other member is down or restarting.
   private static boolean isCutOffByItsPod(Situation s, ObservedMember member) {
     boolean anotherRestarts =
         s.operation()

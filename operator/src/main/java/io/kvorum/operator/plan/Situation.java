@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// members are listed, which are healthy, and which is the leader.
 final class Situation {
 
-  /// So long a learner's Pod waits for a second learner, which the store may refuse.
+  /// How long a learner's Pod waits for a second learner, which the store may reject.
   private static final Duration SECOND_LEARNER_LIMIT = Duration.ofSeconds(30);
 
   private final DesiredState desired;
@@ -106,7 +106,7 @@ final class Situation {
         .or(() -> requested(OperationRequest.Type.REPLACE_MEMBER));
   }
 
-  /// The request whose turn it is: the one that runs, else the oldest.
+  /// The current request: the running one, or else the oldest.
   Optional<OperationRequest> request() {
     List<OperationRequest> all = observed.requests();
     return all.stream()
@@ -115,7 +115,7 @@ final class Situation {
         .or(() -> all.stream().findFirst());
   }
 
-  /// The voter that the running request is about, if it is of this type.
+  /// The target voter of the running request, if the request has this type.
   Optional<ListedMember> requested(OperationRequest.Type type) {
     return request()
         .filter(request -> request.runs() && request.type() == type && desired.replicas() > 0)
@@ -130,13 +130,14 @@ final class Situation {
     return requested(OperationRequest.Type.REPLACE_MEMBER).filter(listed::equals).isPresent();
   }
 
-  /// How many members there shall be now.
+  /// The number of members wanted now, including an extra one during a replacement.
   int wanted() {
     return size() + (leaving().isPresent() ? 1 : 0);
   }
 
-  /// Whether another learner is added before the first gets its Pod, so that both start at once. A
-  /// member that joins must be told of all others, and only a single voter takes two in a row.
+  /// Whether to add a second learner before the first gets its Pod, so that both start together. A
+  /// joining member must list all other members, and only a cluster with one voter accepts two
+  /// additions in a row.
   boolean awaitsSecondLearner() {
     if (desired.maxLearners() < 2 || listedMembers.size() != 2 || learners().size() != 1) {
       return false;
@@ -159,7 +160,7 @@ final class Situation {
         .isPresent();
   }
 
-  /// The voters this operator has records of: those `replicas` speaks of.
+  /// The voters that have a StoreMember. These are the ones that `spec.replicas` counts.
   List<ListedMember> ownVoters() {
     return voters().stream().filter(listed -> listed.member() != null).toList();
   }
@@ -235,7 +236,7 @@ final class Situation {
     return Scheme.of(listed == null ? member.record().peerUrl() : listed.entry().peerUrl());
   }
 
-  /// Whether the member's Pod is one of an earlier template.
+  /// Whether the member's Pod was created from an older template.
   boolean isOutdated(ObservedMember member, PodState.Present pod) {
     return !pod.template().equals(desired.templates().of(schemeOf(member)));
   }
@@ -255,8 +256,8 @@ final class Situation {
     return observed.clusterRecord();
   }
 
-  /// Whether the ConfigMap says that a cluster was formed of what is there, whatever became of the
-  /// status: only a formed cluster's ever says so.
+  /// Whether the ConfigMap shows that the existing objects belong to a bootstrapped cluster, even
+  /// if the status was lost. The ConfigMap says `existing` only after a bootstrap.
   boolean wasFormedBefore() {
     boolean anythingIsLeft =
         !observed.members().isEmpty()
@@ -281,7 +282,7 @@ final class Situation {
         .anyMatch(r -> r.type() == OperationRequest.Type.REPLACE_MEMBER && r.member().equals(name));
   }
 
-  /// Whether the latest replacement was, or is, that of this member.
+  /// Whether this member is the subject of the latest replacement.
   boolean wasReplaced(String name) {
     ClusterRecord.Replacement latest = clusterRecord().lastReplacement();
     return latest != null && latest.member().equals(name);
@@ -291,7 +292,7 @@ final class Situation {
     return operation().filter(o -> o.kind() == kind && o.target().equals(target)).isPresent();
   }
 
-  /// The step itself if its operation is under way, else the step that begins the operation.
+  /// Returns `step` if its operation is running, and otherwise the step that begins the operation.
   Step within(ClusterRecord.Kind kind, String target, String reason, Step step) {
     return operationIs(kind, target) ? step : begin(kind, target, reason);
   }
@@ -307,8 +308,8 @@ final class Situation {
         member.name(), newVolumeBytes(), schemeOf(member), "a new member needs a volume");
   }
 
-  /// A new volume is no smaller than the others, which may have been larger once: it gets their
-  /// data. What they ask for and did not get does not count.
+  /// A new volume receives the others' data, so it is at least as large as they are, even if the
+  /// spec has shrunk. A requested size that was not granted does not count.
   private long newVolumeBytes() {
     return observed.members().stream()
         .map(ObservedMember::volume)
@@ -319,7 +320,8 @@ final class Situation {
         .reduce(desired.volumeBytes(), Math::max);
   }
 
-  /// Whether its claim is not bound yet and is larger than one made now: the size may be why.
+  /// Whether the member's claim is unbound and larger than a new claim would be. Its size may be
+  /// why it is not bound.
   boolean asksForAnotherSize(ObservedMember member) {
     return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present claim)
         && claim.capacity() == 0

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 /// @param member the affected member; empty if it is the whole cluster
 public record Stall(String reason, String why, Optional<ObservedMember> member) {
 
-  /// The worst one, if the cluster is in any.
+  /// The most serious stall, if there is any.
   public static Optional<Stall> of(DesiredState desired, ObservedState observed) {
     var s = new Situation(desired, observed);
     return s.hibernates()
@@ -70,8 +70,8 @@ public record Stall(String reason, String why, Optional<ObservedMember> member) 
     };
   }
 
-  /// Members that somebody else added: a voter that is down holds up every change, a learner every
-  /// new member.
+  /// Checks the members that the operator did not add. Such a voter blocks every change while it is
+  /// down, and such a learner blocks every new member.
   private static Optional<Stall> ofForeignMembers(Situation s) {
     return s.listedMembers().stream()
         .filter(listed -> listed.member() == null)

@@ -47,25 +47,26 @@ public sealed interface Step {
     BOOTSTRAP_STATE,
     /// The finalizer that lets the operator apply the volume retention policy.
     DELETION_WAITS,
-    /// Owners and labels of the volumes.
+    /// The labels and owner references of the volumes.
     VOLUMES_MARKED
   }
 
-  /// Where a member learns whether it forms a cluster or joins one.
+  /// How a member learns whether to bootstrap a cluster or join one.
   enum StartsAs {
-    /// The ConfigMap says it, read at each start: `new` until the cluster is formed.
+    /// From the ConfigMap, which is read at each start. It says `new` until the cluster has
+    /// bootstrapped.
     TOLD_BY_CONFIG_MAP,
     EXISTING
   }
 
-  /// A name and peer URL of the list a member is started with.
+  /// An entry of `--initial-cluster`.
   record InitialMember(String name, String peerUrl) {}
 
-  /// `value` is the budget's minimum, or 1 for the bootstrap state `new` and for a deletion that
-  /// waits; otherwise 0.
+  /// `value` is the PodDisruptionBudget's `minAvailable`. It is 1 for the bootstrap state `new` and
+  /// for adding the finalizer, and 0 otherwise.
   record ApplySupport(Support what, int value, String reason) implements Step {}
 
-  /// Takes over what an earlier cluster of the same name left and nobody owns.
+  /// Adopts the orphaned objects of a previous cluster with the same name.
   record Inherit(String reason) implements Step {}
 
   record SaveClusterRecord(ClusterRecord clusterRecord, String reason) implements Step {}
@@ -73,14 +74,14 @@ public sealed interface Step {
   record CreateRecord(String member, int serial, boolean seed, String peerUrl, String reason)
       implements Step {}
 
-  /// Written only over the record it was decided on.
+  /// Written only if the StoreMember is unchanged since it was observed.
   record SaveRecord(
       String member, StoreMemberRecord before, StoreMemberRecord record, String reason)
       implements Step {}
 
   record DeleteRecord(String member, String reason) implements Step {}
 
-  /// The claim tells the scheme of the member's peer URL, for when its record is gone.
+  /// The claim records the scheme of the member's peer URL, in case the StoreMember is lost.
   record CreateVolume(String member, long bytes, Scheme peerScheme, String reason)
       implements Step {}
 
@@ -94,7 +95,7 @@ public sealed interface Step {
     }
   }
 
-  /// `predecessor` is the member whose place a new one takes; empty if there is none.
+  /// `predecessor` is the member that this one replaces; empty if there is none.
   record CreatePod(
       String member,
       StartsAs startsAs,
@@ -105,7 +106,7 @@ public sealed interface Step {
       String reason)
       implements Step {
 
-    /// A Pod that takes nobody's place.
+    /// A Pod that replaces no other member.
     public CreatePod(
         String member,
         StartsAs startsAs,
@@ -117,8 +118,8 @@ public sealed interface Step {
     }
   }
 
-  /// `withVolume`: its volume claim is being deleted, or may be, and goes with the Pod. If not, the
-  /// Pod is deleted only while that is still so.
+  /// `withVolume` means that the claim is or may be terminating, and is lost with the Pod. If it is
+  /// false, the Pod is deleted only if the claim is still not terminating.
   record DeletePod(String member, String uid, boolean withVolume, String reason) implements Step {
 
     @Override
@@ -139,7 +140,7 @@ public sealed interface Step {
 
   record UpdatePeerUrl(String member, String id, String peerUrl, String reason) implements Step {}
 
-  /// Written only over the progress it was decided on.
+  /// Written only if the progress is unchanged since it was observed.
   record SaveRequest(OperationRequest request, OperationRequest.Progress progress) implements Step {
 
     @Override
@@ -149,7 +150,7 @@ public sealed interface Step {
     }
   }
 
-  /// Nothing can be done now; look again soon.
+  /// Nothing can be done now. The reconciler checks again soon.
   record Wait(String reason) implements Step {}
 
   /// Everything is as desired.

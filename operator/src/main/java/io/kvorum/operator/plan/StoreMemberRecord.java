@@ -22,7 +22,7 @@ public record StoreMemberRecord(
     return new StoreMemberRecord(Phase.JOINING, peerUrl, null, null, null, "");
   }
 
-  /// Its entry in the store's list when that was last read; empty if it had none.
+  /// The member's entry in the last member list that was read; empty if it had none.
   public Optional<MemberListEntry> entry(String name) {
     boolean learner = phase == Phase.LEARNER;
     return Optional.ofNullable(memberId)
@@ -69,7 +69,7 @@ public record StoreMemberRecord(
       this.text = text;
     }
 
-    /// Whether the store counted it as a voter when it was last asked.
+    /// Whether the member was a voter in the last member list that was read.
     boolean votes() {
       return this == VOTER || this == SUSPECT;
     }

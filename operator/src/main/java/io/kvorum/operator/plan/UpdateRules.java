@@ -77,7 +77,7 @@ final class UpdateRules {
         .toList();
   }
 
-  /// The member whose renewal is under way is healthy again before another one's begins.
+  /// The member that is being restarted must be healthy again before the next restart begins.
   private static boolean waitsForOther(Situation s, boolean renewsOne) {
     return renewsOne
         && s.voters().stream().anyMatch(listed -> !listed.healthy() && !outdated(s, listed));
@@ -96,13 +96,14 @@ final class UpdateRules {
         && s.renewable(listed.member(), pod);
   }
 
-  /// No edit takes a URL back from https: a member without the files could not dial the others.
+  /// A peer URL never changes back from https, because a member without certificates could not
+  /// connect to the others.
   private static boolean otherScheme(Situation s, ListedMember listed) {
     return Scheme.of(listed.entry().peerUrl()) == Scheme.HTTP
         && s.desired().peerScheme() == Scheme.HTTPS;
   }
 
-  /// A renewal that is half done is completed first; the leader is last.
+  /// A restart in progress is completed first, and the leader is restarted last.
   private static ListedMember chosen(Situation s, List<ListedMember> behind) {
     return behind.stream()
         .min(

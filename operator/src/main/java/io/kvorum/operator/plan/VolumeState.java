@@ -6,11 +6,11 @@ public sealed interface VolumeState {
   /// There is no claim; this was confirmed by the API server, not by a cache.
   record Absent() implements VolumeState {}
 
-  /// There is a claim of that name, and it is someone else's.
+  /// A claim with this name exists, but belongs to something else.
   record Foreign() implements VolumeState {}
 
-  /// There is a claim. `lost`: the volume behind it is gone. `bytes` is what it asks for,
-  /// `capacity` what it has: 0 until it is bound to a volume.
+  /// The claim exists. `lost` means that its volume is gone. `bytes` is the requested size, and
+  /// `capacity` is the actual size, or 0 until the claim is bound.
   record Present(String uid, boolean terminating, boolean lost, long bytes, long capacity)
       implements VolumeState {}
 }

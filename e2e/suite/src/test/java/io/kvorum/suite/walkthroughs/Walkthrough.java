@@ -38,7 +38,7 @@ import java.util.stream.Collectors;
 /// let NAME VARIABLE          runs the command below until it succeeds; `{VARIABLE}` is its output
 /// retry NAME                 like `on`, but repeats the commands until they succeed
 /// begin NAME                 runs the command below in the background
-/// until NAME on NAME         repeats the command below on the second until the background one prints
+/// until NAME on NAME         repeats the command below on the second until `begin` has output
 /// finished NAME              waits for the background command to exit
 /// waits NAME TEXT...         waits until the member has logged this
 /// ended NAME                 waits until the member has exited by itself
