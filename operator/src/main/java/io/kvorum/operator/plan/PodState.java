@@ -9,9 +9,9 @@ public sealed interface PodState {
   /// There is no Pod.
   record Absent() implements PodState {}
 
-  /// The Pod exists. `exitCode` is from the container's latest termination. `restarts` counts the
-  /// restarts since it was last ready. `initialPeerUrls` are the URLs in `--initial-cluster`.
-  /// `zone` is its node's zone, or empty.
+  /// The Pod exists. `exitCode` is from the container's latest termination. `restarts` is its
+  /// restart count, or 0 while the Pod is ready. `initialPeerUrls` are the URLs in
+  /// `--initial-cluster`. `zone` is the zone of the Pod's node, or empty.
   record Present(
       String uid,
       boolean terminating,

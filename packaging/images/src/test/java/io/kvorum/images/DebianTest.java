@@ -80,7 +80,7 @@ final class DebianTest {
     return root;
   }
 
-  /// Makes it the only package of an archive. Its one file holds its version.
+  /// Publishes the only package of an archive. Its only file contains its version.
   private Path publish(String archive, String suite, String version, String path)
       throws IOException {
     var data = new ByteArrayOutputStream();

@@ -17,7 +17,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// A registry in memory, over plain HTTP. It wants a token, and gives one for its password.
+/// An in-memory registry over plain HTTP. It requires a token, which it issues for its password.
 final class TinyRegistry implements AutoCloseable {
 
   /// User and password as `docker login` stores them.
@@ -49,7 +49,7 @@ final class TinyRegistry implements AutoCloseable {
     return Objects.requireNonNull(stored.get("/v2/" + path), path);
   }
 
-  /// How many blobs it was sent.
+  /// The number of blobs received.
   int uploads() {
     return uploads.get();
   }
@@ -83,7 +83,7 @@ final class TinyRegistry implements AutoCloseable {
         pass(client, back);
       }
     } catch (IOException _) {
-      // The client has left.
+      // The client has disconnected.
     }
   }
 
@@ -91,7 +91,7 @@ final class TinyRegistry implements AutoCloseable {
     try {
       from.getInputStream().transferTo(to.getOutputStream());
     } catch (IOException _) {
-      // One of them has left.
+      // One side has disconnected.
     }
   }
 

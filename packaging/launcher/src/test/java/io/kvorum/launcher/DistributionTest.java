@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Assembles and publishes generations from the jars of a pretended build.
+/// Assembles and publishes generations from the jars of a fake build.
 final class DistributionTest {
 
   @TempDir private Path root;
