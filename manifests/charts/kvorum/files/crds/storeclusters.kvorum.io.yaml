@@ -145,7 +145,7 @@ spec:
                 properties:
                   crashLoopRestarts:
                     description: 'Number of consecutive container restarts after which
-                      a member counts as failed. Default: 5.'
+                      a member is considered failed. Default: 5.'
                     maximum: 100.0
                     minimum: 1.0
                     type: integer
@@ -866,8 +866,8 @@ spec:
                   is encrypted. Set it to {} to encrypt client traffic as well.
                 properties:
                   client:
-                    description: 'TLS between clients and members. Default: enabled
-                      if spec.tls is {}, otherwise disabled.'
+                    description: 'TLS between clients and members. Default: disabled,
+                      unless spec.tls is the empty object {}.'
                     properties:
                       clientAuth:
                         description: 'Whether clients must present a certificate:
@@ -1116,8 +1116,9 @@ spec:
                     description: Sequence number of the operation.
                     type: integer
                   kind:
-                    description: BootstrapCluster, TakeUpVolumes, AddMember, RemoveMember,
-                      ReplaceMember or UpdateMember.
+                    description: BootstrapCluster, TakeUpVolumes (start from the volumes
+                      of a previous cluster), AddMember, RemoveMember, ReplaceMember
+                      or UpdateMember (restart with a new Pod spec).
                     type: string
                   message:
                     description: What the operator is doing or waiting for now.
@@ -1156,8 +1157,8 @@ spec:
                   is edited.
                 type: boolean
               verdict:
-                description: 'Overall health in one word: Healthy, Working, Degraded,
-                  Stalled, Down, Unknown or Hibernated.'
+                description: 'Overall health in one word: Healthy, Working (a change
+                  is in progress), Degraded, Stalled, Down, Unknown or Hibernated.'
                 type: string
               version:
                 description: Lowest version that a member reports.

@@ -63,7 +63,7 @@ spec:
                 properties:
                   to:
                     description: 'Name of the member that should become the leader.
-                      Default: the newest healthy follower.'
+                      Default: the healthy follower that was added last.'
                     maxLength: 63
                     minLength: 1
                     type: string

@@ -32,8 +32,8 @@ public record FailurePolicySpec(
     @Min(1)
         @Max(100)
         @JsonPropertyDescription(
-            "Number of consecutive container restarts after which a member counts as"
-                + " failed. Default: 5.")
+            "Number of consecutive container restarts after which a member is"
+                + " considered failed. Default: 5.")
         @Nullable Integer crashLoopRestarts,
     @Size(max = 16)
         @Pattern("^[0-9]+(s|m|h)$")

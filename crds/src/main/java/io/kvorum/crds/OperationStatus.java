@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 public record OperationStatus(
     @JsonPropertyDescription("Sequence number of the operation.") @Nullable Long id,
     @JsonPropertyDescription(
-            "BootstrapCluster, TakeUpVolumes, AddMember, RemoveMember, ReplaceMember or"
-                + " UpdateMember.")
+            "BootstrapCluster, TakeUpVolumes (start from the volumes of a previous"
+                + " cluster), AddMember, RemoveMember, ReplaceMember or UpdateMember (restart"
+                + " with a new Pod spec).")
         @Nullable String kind,
     @JsonPropertyDescription("Name of the member that the operation changes.")
         @Nullable String target,

@@ -62,8 +62,8 @@ public record StoreClusterStatus(
                 + " SpecAccepted, CertificatesReady, SurvivesZoneLoss.")
         @Nullable List<Condition> conditions,
     @JsonPropertyDescription(
-            "Overall health in one word: Healthy, Working, Degraded, Stalled, Down,"
-                + " Unknown or Hibernated.")
+            "Overall health in one word: Healthy, Working (a change is in progress),"
+                + " Degraded, Stalled, Down, Unknown or Hibernated.")
         @Nullable String verdict,
     @JsonPropertyDescription(
             "Number of additional voting members that can fail or be drained before the"

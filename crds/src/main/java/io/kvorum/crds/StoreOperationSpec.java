@@ -61,8 +61,8 @@ public record StoreOperationSpec(
   public record MoveLeader(
       @Size(min = 1, max = 63)
           @JsonPropertyDescription(
-              "Name of the member that should become the leader. Default: the newest"
-                  + " healthy follower.")
+              "Name of the member that should become the leader. Default: the healthy"
+                  + " follower that was added last.")
           @Nullable String to) {}
 
   /// The parameters of a replacement.

@@ -20,6 +20,6 @@ public record TlsSpec(
                 + " the operator.")
         @Nullable TlsPlaneSpec peer,
     @JsonPropertyDescription(
-            "TLS between clients and members. Default: enabled if spec.tls is {},"
-                + " otherwise disabled.")
+            "TLS between clients and members. Default: disabled, unless spec.tls is the"
+                + " empty object {}.")
         @Nullable TlsPlaneSpec client) {}

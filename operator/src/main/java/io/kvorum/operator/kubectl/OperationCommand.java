@@ -71,7 +71,8 @@ abstract class OperationCommand implements Callable<Integer> {
     @Option(
         names = "--to",
         paramLabel = "MEMBER",
-        description = "Member that should become the leader. Default: the newest healthy follower.")
+        description =
+            "Member that should become the leader. Default: the healthy follower that was added last.")
     @Nullable String to;
 
     MoveLeader(PluginClient api, PrintWriter out) {

@@ -102,7 +102,7 @@ public record StatusView(
       case "Down" ->
           stall.equals("DataLost")
               ? "restore a backup; do not delete the remaining volumes"
-              : "bring back their Pods or nodes; do not delete any volume";
+              : "bring back the Pods or nodes of the members that are down; do not delete any volume";
       case "Degraded" ->
           "wait for the operator to repair it" + replace.map(", or run "::concat).orElse("");
       default ->

@@ -36,7 +36,7 @@ final class ClusterGauges {
   void register() {
     gauge(
         "kvorum_cluster_voters",
-        "Number of voters by state: wanted by the spec, listed as members, or ready.",
+        "Number of voters, by state: requested in the spec, in the member list, or ready.",
         ClusterGauges::voters,
         "state");
     gauge(

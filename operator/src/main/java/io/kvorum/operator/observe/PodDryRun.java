@@ -98,7 +98,8 @@ final class PodDryRun {
       client.resource(wanted).dryRun(true).fieldValidation(Validation.STRICT).create();
       return "";
     } catch (KubernetesClientException e) {
-      String words = ApiRejection.words(e).orElse("the dry run failed: " + e.getMessage());
+      String words =
+          ApiRejection.words(e).orElse("the dry run of creating the Pod failed: " + e.getMessage());
       boolean roomComesBack =
           older != null && !asksForMore(older, wanted) && fitsInPlaceOf(older, words);
       // The API server checks the name last, so a name conflict means that the Pod is valid.

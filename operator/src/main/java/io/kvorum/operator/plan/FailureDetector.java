@@ -95,9 +95,10 @@ final class FailureDetector {
     }
     return switch (member.volume()) {
       case ReadResult.Unknown<VolumeState> _ -> "";
-      case ReadResult.Known<VolumeState>(VolumeState.Absent()) -> "its volume is gone";
+      case ReadResult.Known<VolumeState>(VolumeState.Absent()) ->
+          "its PersistentVolumeClaim no longer exists";
       case ReadResult.Known<VolumeState>(VolumeState.Foreign()) ->
-          "its PersistentVolumeClaim name is taken by an unrelated claim";
+          "an unrelated PersistentVolumeClaim has its name";
       case ReadResult.Known<VolumeState>(VolumeState.Present volume) -> dataGone(member, volume);
     };
   }
@@ -108,7 +109,7 @@ final class FailureDetector {
       return "its PersistentVolumeClaim was deleted and recreated";
     }
     if (volume.lost()) {
-      return "its volume is lost";
+      return "its PersistentVolumeClaim has lost its PersistentVolume";
     }
     return volume.terminating() && !DataSafety.isHeld(member.pod())
         ? "its volume is being deleted"
@@ -141,7 +142,8 @@ final class FailureDetector {
   private MemberDiagnosis nodeLost(String why) {
     return desired.failurePolicy().replaceWhenNodeLost()
         ? new MemberDiagnosis.Failed(why)
-        : new MemberDiagnosis.NeedsUser(why + ", and failurePolicy.nodeLost is Wait");
+        : new MemberDiagnosis.NeedsUser(
+            why + "; it is not replaced because spec.failurePolicy.nodeLost is Wait");
   }
 
   private MemberDiagnosis ofTroubleFree(PodState.Present pod) {
@@ -153,8 +155,7 @@ final class FailureDetector {
           "its Pod is ready, but the operator cannot reach it");
     }
     if (pod.exitCode().orElse(0) == EXIT_BROKEN_INSTALLATION) {
-      return new MemberDiagnosis.NeedsUser(
-          "its image is missing a library that is named in its log");
+      return new MemberDiagnosis.NeedsUser("its image is missing a library; its log says which");
     }
     if (pod.exitCode().orElse(0) == EXIT_TOO_OLD) {
       return new MemberDiagnosis.NeedsUser(

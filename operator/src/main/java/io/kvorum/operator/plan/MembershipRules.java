@@ -234,7 +234,7 @@ final class MembershipRules {
                   s,
                   next,
                   Step.StartsAs.EXISTING,
-                  "it must be running before the failed member is removed"));
+                  "the replacement must be running before the failed member is removed"));
       case PodState.Present pod
           when !pod.terminating()
               && (s.renewable(next, pod) || pod.phase() == PodState.Phase.FINISHED) ->
@@ -411,6 +411,6 @@ final class MembershipRules {
     String name = s.naming().member(serial);
     return new Step.SaveClusterRecord(
         clusterRecord.allocate(serial).begin(kind, name, s.observed().now(), reason),
-        kind.text() + " begins with " + name + ": " + reason);
+        kind.text() + " begins with the new member " + name + ": " + reason);
   }
 }

@@ -191,7 +191,7 @@ public final class Planner {
     if (!s.hasQuorum()) {
       return Optional.of(
           new Step.Wait(
-              "only %d of %d voters are healthy; any change requires %d"
+              "only %d of %d voters are healthy; the operator needs a quorum of %d to make changes"
                   .formatted(
                       s.healthyVoters(), s.voters().size(), Situation.quorum(s.voters().size()))));
     }

@@ -132,7 +132,7 @@ final class RecordRules {
         left
             ? "it left the cluster"
             : cannotJoin(member)
-                ? "its PersistentVolumeClaim name is taken by an unrelated claim"
+                ? "an unrelated PersistentVolumeClaim has its name"
                 : abandoned(s, member) ? "it never joined and is no longer needed" : "";
     if (why.isEmpty()) {
       return Stream.empty();

@@ -39,7 +39,7 @@ public record Stall(String reason, String why, Optional<ObservedMember> member) 
                 names(lost),
                 left.isEmpty()
                     ? "restore a backup into a new cluster"
-                    : "keep the volume of %s, which may be newer than any backup"
+                    : "restore a backup into a new cluster, but keep the volume of %s, which may have newer data"
                         .formatted(names(left)));
     return Optional.of(new Stall("DataLost", why, Optional.empty()));
   }
@@ -66,7 +66,10 @@ public record Stall(String reason, String why, Optional<ObservedMember> member) 
       case MemberDiagnosis.Recovering _, MemberDiagnosis.NeverReplaced _ -> Optional.empty();
       case MemberDiagnosis.NeedsUser(String why) -> Optional.of(why);
       case MemberDiagnosis.Failed _, MemberDiagnosis.DataGone _ ->
-          Optional.of(diagnosis.why() + ", and failurePolicy.mode is Manual").filter(_ -> manual);
+          Optional.of(
+                  diagnosis.why()
+                      + "; it is not replaced because spec.failurePolicy.mode is Manual")
+              .filter(_ -> manual);
     };
   }
 

@@ -42,7 +42,7 @@ final class UpdateRules {
                 : new Step.RemoveMember(
                     learners.getFirst().name(),
                     learners.getFirst().entry().id(),
-                    "there is no capacity for it, so the voters are updated first"));
+                    "its Pod cannot be scheduled; a new learner is added after the voters are updated"));
   }
 
   private static boolean isUnschedulable(ListedMember listed) {

@@ -46,9 +46,8 @@ final class MemberProblems {
           new Problem(
               "VolumeDeleted",
               ("PersistentVolumeClaim %s was deleted; the data will be replicated to a new"
-                          + " member before the Pod is removed")
-                      .formatted(member.name())
-                  + " its Pod ends"));
+                      + " member before the Pod is removed")
+                  .formatted(member.name())));
     }
     return switch (member.record().phase()) {
       case VOTER -> troubleOfVoter(member);

@@ -117,11 +117,12 @@ final class StallDetector {
         .map(words ->
             new Problem(
                 "Authentication",
-                ("the operator cannot authenticate as root (%s), so it cannot add, replace or"
-                            + " update members;")
+                ("the operator cannot authenticate as root (%s), so it cannot add, replace"
+                            + " or update members;")
                         .formatted(words.group())
-                    + " run etcdctl auth disable, set spec.tls to {} (or require client"
-                    + " certificates and give the members one with CN=root), then enable auth again"));
+                    + " it needs a client certificate with CN=root: run etcdctl auth disable, set"
+                    + " spec.tls to {} (or require client certificates and provide one with"
+                    + " CN=root for the members), then run etcdctl auth enable"));
   }
 
   private Problem trouble(Stall found) {

@@ -86,7 +86,9 @@ final class CertManagerRequest {
     } catch (KubernetesClientException e) {
       if (e.getCode() == HttpURLConnection.HTTP_NOT_FOUND) {
         throw new CertificateException(
-            "cert-manager is not installed: the Certificate resource type was not found", e);
+            "cert-manager is not installed (there is no Certificate CRD); install it,"
+                + " or use another certificate source",
+            e);
       }
       throw e;
     }

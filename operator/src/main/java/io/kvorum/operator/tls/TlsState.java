@@ -29,7 +29,8 @@ public record TlsState(
   /// The state that can be derived without reading any Secret.
   public static TlsState bySpec(ClusterSettings settings, List<Pod> pods) {
     String fault =
-        "spec.tls.peer: peer TLS is already enabled and cannot be changed back to source None";
+        "spec.tls.peer: peer TLS is already enabled and cannot be turned off;"
+            + " restore the previous spec.tls.peer";
     return settings.tls(Plane.PEER) == null
             && pods.stream().anyMatch(MemberArguments::encryptsToPeers)
         ? new TlsState(fault, "", false, "", Map.of())

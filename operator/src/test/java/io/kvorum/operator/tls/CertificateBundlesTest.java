@@ -262,7 +262,7 @@ final class CertificateBundlesTest {
 
   @Test
   void membersThatEncrypt_keepTheirPods_whenTheSpecSaysNone() {
-    assertThat(keep("{peer: {source: None}}", 0).refusal()).contains("cannot be changed back");
+    assertThat(keep("{peer: {source: None}}", 0).refusal()).contains("cannot be turned off");
   }
 
   @Test

@@ -78,10 +78,13 @@ public final class CompareCommand implements Callable<Integer> {
   @Option(
       names = "--loaded-keys",
       paramLabel = "N",
-      description = "Keys in the cases loaded and catch-up.")
+      description = "Number of keys for the 'loaded' and 'catch-up' cases.")
   long loadedKeys = 1_000_000;
 
-  @Option(names = "--watchers", paramLabel = "N", description = "Watchers in the case watch.")
+  @Option(
+      names = "--watchers",
+      paramLabel = "N",
+      description = "Number of watchers for the 'watch' case.")
   int watchers = 1000;
 
   @Option(
@@ -126,7 +129,7 @@ public final class CompareCommand implements Callable<Integer> {
   @Option(
       names = "--pause",
       paramLabel = "SECONDS",
-      description = "Pause between puts and reads at rest.")
+      description = "Idle time between the puts and the reads that are measured at rest.")
   double pauseSeconds = 2;
 
   @Option(names = "--trials", paramLabel = "N", description = "Starts and failovers per round.")
@@ -135,7 +138,7 @@ public final class CompareCommand implements Callable<Integer> {
   @Option(
       names = "--memory-minutes",
       paramLabel = "MINUTES",
-      description = "Length of the case memory.")
+      description = "Duration of the 'memory' case.")
   double memoryMinutes = 5;
 
   @Option(names = "--key-size", description = "Key size in bytes.")
@@ -215,7 +218,7 @@ public final class CompareCommand implements Callable<Integer> {
       }
     }
     throw new IllegalArgumentException(
-        "--cases: '%s' is unknown; write %s"
+        "--cases: '%s' is unknown; use %s"
             .formatted(
                 name,
                 Arrays.stream(ComparisonConfig.Kind.values())

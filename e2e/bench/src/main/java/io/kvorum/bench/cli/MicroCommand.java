@@ -107,7 +107,8 @@ public final class MicroCommand implements Callable<Integer> {
     for (String parameter : parameters) {
       int equals = parameter.indexOf('=');
       if (equals < 1) {
-        throw new IllegalArgumentException("--param is %s; write NAME=VALUE".formatted(parameter));
+        throw new IllegalArgumentException(
+            "--param is %s; expected NAME=VALUE".formatted(parameter));
       }
       options.param(parameter.substring(0, equals), parameter.substring(equals + 1));
     }

@@ -32,7 +32,7 @@ public record SystemUnderTest(String name, List<String> command) {
       case "kvorum" -> new SystemUnderTest(text, List.of(launcher().toString(), "node"));
       default ->
           throw new IllegalArgumentException(
-              "--systems: '%s' is unknown; write etcd, kvorum or NAME=PROGRAM".formatted(text));
+              "--systems: '%s' is unknown; use etcd, kvorum or NAME=PROGRAM".formatted(text));
     };
   }
 

@@ -29,7 +29,7 @@ public record LoadEndpoint(String host, int port, boolean secure) {
       // Fall through to the common error message.
     }
     throw new IllegalArgumentException(
-        "--endpoints: '%s' is not an endpoint; write host:port, such as 127.0.0.1:2379"
+        "--endpoints: '%s' is not an endpoint; expected host:port, such as 127.0.0.1:2379"
             .formatted(text));
   }
 

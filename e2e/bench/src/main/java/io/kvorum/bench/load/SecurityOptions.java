@@ -97,7 +97,7 @@ public final class SecurityOptions {
     int colon = password == null ? user.indexOf(':') : -1;
     if (password == null && colon < 0) {
       throw new IllegalArgumentException(
-          "--user %s has no password; write NAME:PASSWORD or add --password".formatted(user));
+          "--user %s has no password; use NAME:PASSWORD or add --password".formatted(user));
     }
     var request =
         AuthenticateRequest.newBuilder()

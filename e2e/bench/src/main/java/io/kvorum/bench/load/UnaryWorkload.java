@@ -74,7 +74,7 @@ public final class UnaryWorkload implements BenchWorkload {
       if (!status.isOk()) {
         reply.failed(status.getCode() + ": " + status.getDescription());
       } else if (responseBytes < requests.minResponseBytes()) {
-        reply.failed("key not found (put --sequential-keys writes the key space)");
+        reply.failed("key not found; write the keys first with bench put --sequential-keys");
       } else {
         requests.answered().accept(key);
         reply.succeeded(kind);

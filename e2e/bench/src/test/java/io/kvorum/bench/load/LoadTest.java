@@ -109,7 +109,7 @@ class LoadTest {
 
     assertThat(outcome.errors())
         .containsExactly(
-            Map.entry("key not found (put --sequential-keys writes the key space)", 5L));
+            Map.entry("key not found; write the keys first with bench put --sequential-keys", 5L));
   }
 
   @Test

@@ -54,7 +54,7 @@ public final class DemoCommand implements Callable<Integer> {
       return 0;
     } catch (Tour.StepFailedException e) {
       out.flush();
-      spec.commandLine().getErr().println("kvorum: the tour failed: " + e.getMessage());
+      spec.commandLine().getErr().println("kvorum: the demo failed: " + e.getMessage());
       return 1;
     } finally {
       out.flush();

@@ -66,10 +66,14 @@ final class DamageTest {
   private static List<Row> kinds() {
     return List.of(
         row("newest segment cut", m -> cut(segment(m, -1), 0.5), 66, "the file ends here"),
-        row("log missing", m -> delete(m.resolve("log")), 66, "the log of this member is missing"),
+        row(
+            "log missing",
+            m -> delete(m.resolve("log")),
+            66,
+            "this member's write-ahead log is missing"),
         row("MANIFEST", m -> flip(manifest(m), Files.size(manifest(m)) / 2), 67, "MANIFEST"),
         row("table missing", m -> Files.delete(largestTable(m)), 67, "No such file"),
-        row("state missing", m -> delete(m.resolve("state")), 67, "the state of this member"),
+        row("state missing", m -> delete(m.resolve("state")), 67, "this member's state database"),
         row("IDENTITY", m -> flip(m.resolve("IDENTITY"), 20), 67, "IDENTITY is damaged"),
         new Row(
             "FORMAT of a newer program",
@@ -88,10 +92,10 @@ final class DamageTest {
   /// The same files, damaged in other places or ways.
   private static List<Row> variants() {
     return List.of(
-        row("middle of the newest segment", m -> flipMiddle(segment(m, -1)), 66, "later one"),
+        row("middle of the newest segment", m -> flipMiddle(segment(m, -1)), 66, "a later record"),
         row("middle of an older segment", m -> flipMiddle(segment(m, 0)), 66, "no valid record"),
         row("segment missing between", m -> Files.delete(segment(m, 1)), 66, "missing between"),
-        row("oldest segment missing", m -> Files.delete(segment(m, 0)), 66, "it begins after"),
+        row("oldest segment missing", m -> Files.delete(segment(m, 0)), 66, "the log begins after"),
         row("header of the newest segment", m -> flip(segment(m, -1), 20), 66, "header"),
         row("newest segment missing", m -> Files.delete(segment(m, -1)), 66, "or a later segment"),
         row("CURRENT missing", m -> Files.delete(generation(m).resolve("CURRENT")), 67, "state"),

@@ -138,7 +138,8 @@ final class HostileClientsTest {
       for (int i = 0; i < WIDE_PUTS; i++) {
         put(client);
       }
-      assertThat(member.program().errors()).containsOnlyOnce("refusing connections of clients");
+      assertThat(member.program().errors())
+          .containsOnlyOnce("refusing new connections from clients");
       assertThat(Http.get(metrics + "/livez").status()).isEqualTo(200);
     } finally {
       client.shutdownNow();

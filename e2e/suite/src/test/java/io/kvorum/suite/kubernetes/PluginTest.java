@@ -47,7 +47,7 @@ final class PluginTest {
     requirePlanComesTrue(labelled.formatted("a"), "2 of 2");
     assertThat(plan(labelled.formatted("a")).output()).contains("would do nothing");
     assertThat(plan("replicas: 2, tls: {peer: {source: None}}").output())
-        .contains("cannot be changed back");
+        .contains("cannot be turned off");
     assertThat(plan(labelled.formatted("'not valid'")))
         .returns(1, Program.Result::exitCode)
         .matches(result -> result.output().contains("refuse to create the new Pods"));

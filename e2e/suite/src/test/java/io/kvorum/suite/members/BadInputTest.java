@@ -110,7 +110,8 @@ final class BadInputTest {
     Path format = member.dataFolder().resolve("member/FORMAT");
     String known = Files.readString(format);
     Files.writeString(format, "99\n");
-    assertRefused(member, alone(member), 68, "has format 99, this program reads formats up to");
+    assertRefused(
+        member, alone(member), 68, "has format 99, but this version supports formats up to");
     Files.writeString(format, known);
 
     Path identity = member.dataFolder().resolve("member/IDENTITY");
@@ -124,7 +125,7 @@ final class BadInputTest {
   void dataOfEtcd_isRefused() throws IOException {
     MemberProcess member = member("member");
     Files.createDirectories(member.dataFolder().resolve("member/wal"));
-    assertRefused(member, alone(member), 1, "holds data of etcd");
+    assertRefused(member, alone(member), 1, "contains etcd's data");
   }
 
   @Test
@@ -165,7 +166,7 @@ final class BadInputTest {
     }
     Path state = member.dataFolder().resolve("member/state");
     Files.move(state, folder.resolve("state-moved-away"));
-    assertRefused(member, alone(member), 67, "the state of this member is missing");
+    assertRefused(member, alone(member), 67, "this member's state database is missing");
   }
 
   /// Native code comes in files: a member that is killed again and again must not leave them
@@ -184,7 +185,7 @@ final class BadInputTest {
     }
     Path file = Files.createFile(folder.resolve("file"));
     assertRefused(
-        member, withTemporary(alone(member), file), 69, "the folder for temporary files, " + file);
+        member, withTemporary(alone(member), file), 69, "the temporary directory, " + file);
   }
 
   /// Without the native code that stands beside the jars.

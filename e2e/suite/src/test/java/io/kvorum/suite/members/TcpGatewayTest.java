@@ -161,7 +161,7 @@ final class TcpGatewayTest {
       for (int i = 0; i < 20; i++) {
         clients.add(new Socket(address, PORT));
       }
-      gateway.awaitLine("out of sockets", BOUND);
+      gateway.awaitLine("cannot open a socket", BOUND);
       for (Socket client : clients) {
         client.close();
       }

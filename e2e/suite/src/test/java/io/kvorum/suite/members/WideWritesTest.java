@@ -100,7 +100,7 @@ final class WideWritesTest {
       assertThat(inParts.previousBytes()).isEqualTo((long) KEYS * VALUE_BYTES);
       Await.until("a watch without memory for it ends", BOUND, () -> !whole.reason().isEmpty());
       assertThat(whole.reason())
-          .contains("more events than this member has memory for; watch with fragments");
+          .contains("more events than this member has memory for; set the watch's fragment option");
       assertSameEverywhere(cluster, client.put("last", "one"));
       assertThat(cluster.lastWords()).doesNotContain("OutOfMemoryError", "defect");
     }

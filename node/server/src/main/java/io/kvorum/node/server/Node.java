@@ -223,7 +223,7 @@ final class Node {
         .addKeyValue("cluster-id", Long.toHexString(decision.identity().clusterId()))
         .addKeyValue("member-id", Long.toHexString(decision.identity().memberId()))
         .addKeyValue("founding", decision.founding().getClass().getSimpleName())
-        .log("identity decided");
+        .log("determined the cluster ID and member ID");
     if (decision.founding() instanceof MemberConfig.Founding.Resume
         && config.cluster().discovery().isPresent()) {
       log.warn("discovery is ignored: the data directory belongs to a cluster already");
@@ -286,7 +286,7 @@ final class Node {
       case StopReason.Damaged(Throwable cause) ->
           lastWords(
               StopReasons.isOfTheLog(cause) ? ExitCode.DAMAGED_LOG : ExitCode.DAMAGED_STATE,
-              "the log or the state is damaged: " + cause.getMessage(),
+              "the write-ahead log or the state database is damaged: " + cause.getMessage(),
               cause);
       case StopReason.Newer(Throwable cause) ->
           lastWords(ExitCode.NEWER_DATA, "a newer version is needed: " + cause.getMessage(), null);

@@ -53,7 +53,7 @@ final class AccountRows {
           user.getRolesList().stream().sorted().toList(),
           authRevision);
     } catch (InvalidProtocolBufferException e) {
-      throw new DamagedBackupException("a user that cannot be read: " + e.getMessage());
+      throw new DamagedBackupException("cannot parse a user: " + e.getMessage());
     }
   }
 
@@ -64,7 +64,7 @@ final class AccountRows {
           role.getName().toStringUtf8(),
           role.getKeyPermissionList().stream().map(AccountRows::permission).toList());
     } catch (InvalidProtocolBufferException e) {
-      throw new DamagedBackupException("a role that cannot be read: " + e.getMessage());
+      throw new DamagedBackupException("cannot parse a role: " + e.getMessage());
     }
   }
 
@@ -74,7 +74,7 @@ final class AccountRows {
           case READ -> Permission.Type.READ;
           case WRITE -> Permission.Type.WRITE;
           case READWRITE -> Permission.Type.READ_WRITE;
-          case UNRECOGNIZED -> throw new DamagedBackupException("a permission of an unknown type");
+          case UNRECOGNIZED -> throw new DamagedBackupException("a permission has an unknown type");
         };
     return new Permission(
         type,

@@ -51,8 +51,8 @@ public final class BackupFile implements BoltFile.Source, AutoCloseable {
   public void requireHash() throws IOException {
     if (!hashed) {
       throw new DamagedBackupException(
-          "snapshot missing hash but --skip-hash-check=false: it was cut off, or copied from a data"
-              + " directory");
+          "snapshot missing hash but --skip-hash-check=false: the file is truncated,"
+              + " or it was copied from a data directory (then use --skip-hash-check)");
     }
     var expected = new byte[HASH_BYTES];
     readFully(databaseBytes, expected);
@@ -109,7 +109,7 @@ public final class BackupFile implements BoltFile.Source, AutoCloseable {
     int start = buffer.position();
     while (buffer.hasRemaining()) {
       if (channel.read(buffer, offset + buffer.position() - start) < 0) {
-        throw new IOException("the file ends early, at " + (offset + buffer.position()));
+        throw new IOException("the file is truncated at byte " + (offset + buffer.position()));
       }
     }
   }

@@ -100,7 +100,7 @@ public final class BackupHash {
     try {
       return KeyValue.parseFrom(entries.value()).getKey();
     } catch (InvalidProtocolBufferException e) {
-      throw new DamagedBoltException("a version that is none: " + e.getMessage());
+      throw new DamagedBoltException("a key-value record cannot be parsed: " + e.getMessage());
     }
   }
 

@@ -175,7 +175,7 @@ final class EtcdRows {
     try {
       return KeyValue.parseFrom(value);
     } catch (InvalidProtocolBufferException e) {
-      throw new DamagedBackupException("a key that cannot be read: " + e.getMessage());
+      throw new DamagedBackupException("cannot parse a key: " + e.getMessage());
     }
   }
 
@@ -214,7 +214,7 @@ final class EtcdRows {
         }
       }
     } catch (IOException e) {
-      throw new DamagedBackupException("a lease that cannot be read: " + e.getMessage());
+      throw new DamagedBackupException("cannot parse a lease: " + e.getMessage());
     }
     return new Lease(id, granted, remaining);
   }

@@ -29,7 +29,7 @@ public final class LogAlignment {
     if (found.start().index() > applied.index()) {
       throw new DamagedLogException(
           logPath,
-          "it begins after %s, but the state ends at %s: the state has lost durable data"
+          "the log begins after entry %s (term/index), but the state ends at %s: the state database has lost synced data"
               .formatted(found.start(), applied));
     }
     if (holds(log, found, applied)) {
@@ -38,7 +38,7 @@ public final class LogAlignment {
     if (!applied.equals(installed)) {
       throw new DamagedLogException(
           logPath,
-          "it ends at %s and lacks %s, which the state has applied: durable entries and votes are lost"
+          "the log ends at %s (term/index) and lacks entry %s, which the state has applied: synced entries and votes are lost"
               .formatted(found.last(), applied));
     }
     HardState follows = following(found.hardState(), applied);

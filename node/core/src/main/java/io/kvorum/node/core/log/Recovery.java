@@ -139,7 +139,7 @@ final class Recovery {
       case SegmentHeader.Reading.Newer(int version) ->
           throw new RefusedLogException(
               RefusedLogException.Reason.NEWER_FORMAT,
-              "the log %s has format version %d; this program supports versions up to %d: run a newer version"
+              "the log %s has format version %d, but this version supports formats up to %d: run a newer version"
                   .formatted(file.path(), version, SegmentHeader.FORMAT_VERSION));
       case SegmentHeader.Reading.Valid(SegmentHeader header, int crc) -> {
         checkBelongs(header, number, file);
@@ -152,7 +152,7 @@ final class Recovery {
     if (!header.identity().equals(identity)) {
       throw new RefusedLogException(
           RefusedLogException.Reason.NOT_OURS,
-          "the log %s belongs to %s, but this is %s"
+          "the log %s belongs to %s, but was opened by %s"
               .formatted(file.path(), header.identity(), identity));
     }
     if (header.segment() != number) {
@@ -226,7 +226,7 @@ final class Recovery {
         throw new DamagedLogException(
             file.path(),
             end.offset(),
-            "no valid record, but a later one at offset %d proves that the log had been durable up to offset %d"
+            "no valid record, and the cause is not an incomplete write: a later record at offset %d shows that the log was synced up to offset %d"
                 .formatted(cursor.offset(), head.durable().offset()));
       }
     }

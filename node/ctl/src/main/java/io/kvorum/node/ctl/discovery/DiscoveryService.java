@@ -166,7 +166,7 @@ final class DiscoveryService {
       throws CtlFailure, IOException {
     String value = request.parameter("value");
     if (value.indexOf('=') < 1 || value.length() > MAX_VALUE_LENGTH) {
-      return DiscoveryResponse.badForm("expected value=name=peerURL of a member");
+      return DiscoveryResponse.badForm("the form field 'value' must be NAME=PEER_URL");
     }
     boolean onlyNew = request.parameter("prevExist").equals("false");
     String key = key(token) + "/" + id;

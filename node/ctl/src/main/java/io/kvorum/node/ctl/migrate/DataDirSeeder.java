@@ -37,6 +37,6 @@ final class DataDirSeeder {
       Files.deleteIfExists(backup);
     }
     invocation.println(
-        "%s is seeded: start the member, then run migrate --keep-revisions".formatted(directory));
+        "created %s: start the member, then run migrate --keep-revisions".formatted(directory));
   }
 }

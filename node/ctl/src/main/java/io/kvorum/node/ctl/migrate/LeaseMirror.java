@@ -222,7 +222,7 @@ final class LeaseMirror implements AutoCloseable {
 
                   @Override
                   public void onCompleted() {
-                    onError(new IllegalStateException("ended early"));
+                    onError(new IllegalStateException("the keep-alive stream was closed"));
                   }
                 });
     for (long id : due) {

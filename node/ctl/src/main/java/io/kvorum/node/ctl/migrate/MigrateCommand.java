@@ -51,7 +51,7 @@ public final class MigrateCommand {
       target created by --data-dir, no lease expires for the first ten minutes. (For several
       members, use snapshot restore --lease-grace=600.) If --keep-revisions is stopped for
       longer than the shortest TTL, a lease can expire in the target and the revisions diverge.
-      migrate reports this, and you must seed the target again.
+      migrate reports this, and you must create the target again.
 
       Passwords: ways 2 and 3 preserve users, roles and passwords. Way 1 cannot read passwords,
       so new users get random ones. Set them with `user passwd NAME` before `auth enable`.
@@ -64,7 +64,9 @@ public final class MigrateCommand {
               MigrateCommand::run,
               FlagSpec.text("prefix", "", "migrate only the keys with this prefix"),
               FlagSpec.toggle("overwrite", "make a non-empty target equal to the source"),
-              FlagSpec.toggle("keep-revisions", "preserve revision numbers; needs a seeded target"),
+              FlagSpec.toggle(
+                  "keep-revisions",
+                  "preserve revision numbers; the target must come from --data-dir or a snapshot"),
               FlagSpec.toggle("follow", "replicate changes until Ctrl-C or SIGTERM"),
               FlagSpec.toggle("with-auth", "also copy users, roles and permissions"),
               FlagSpec.text("lease-time", "granted", "TTL of copied leases: granted or remaining"),

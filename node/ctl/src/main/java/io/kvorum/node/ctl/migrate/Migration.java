@@ -112,14 +112,16 @@ final class Migration {
     long here = source.revision();
     if (there > here) {
       throw CtlFailure.error(
-          "the target is at revision %d, ahead of the source at %d: seed it from the source first"
+          "the target is at revision %d, ahead of the source at %d: create the target with migrate --data-dir first"
               .formatted(there, here));
     }
     if (there > 1 && !sameHistory(there)) {
       try {
         MigrationVerifier.Result result = compare(there, there);
         if (!result.isEqual()) {
-          progress.report("the target differs from the source at its revision: seed it again");
+          progress.report(
+              "the target's keys differ from the source's at the same revision: recreate"
+                  + " the target with migrate --data-dir");
         }
         require(result);
       } catch (CtlFailure e) {
@@ -160,8 +162,8 @@ final class Migration {
 
   private static CtlFailure historyCompacted(long revision) {
     return CtlFailure.error(
-        ("the source has compacted the history after revision %d, so revisions cannot be preserved;"
-                + " seed the target again from the source")
+        ("the source has compacted the history after revision %d, so revisions"
+                + " cannot be preserved; recreate the target with migrate --data-dir")
             .formatted(revision));
   }
 
@@ -209,7 +211,7 @@ final class Migration {
     if (at != reportedPosition) {
       progress.maybeReport(() -> {
         reportedPosition = at;
-        return "the target is at revision %d of the source".formatted(at);
+        return "the target has caught up to the source's revision %d".formatted(at);
       });
     }
   }

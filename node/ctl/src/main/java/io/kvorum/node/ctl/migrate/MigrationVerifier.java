@@ -99,7 +99,7 @@ final class MigrationVerifier {
     } else if (revisionsToo && !from.equals(to)) {
       differs(
           from.getKey(),
-          "created at %d, modified at %d, version %d; in the target %d, %d, %d"
+          "create revision, mod revision and version are %d, %d, %d in the source but %d, %d, %d in the target"
               .formatted(
                   from.getCreateRevision(),
                   from.getModRevision(),

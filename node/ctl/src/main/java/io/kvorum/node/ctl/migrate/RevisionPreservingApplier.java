@@ -241,7 +241,7 @@ final class RevisionPreservingApplier implements ChangeApplier {
       check(step.revision(), answer);
     } else if (target.revision() < step.revision()) {
       throw CtlFailure.error(
-          "the target differs from the source at revision %d: seed it again from the source"
+          "the target differs from the source at revision %d: recreate the target with migrate --data-dir"
               .formatted(step.revision() - 1));
     }
   }
@@ -249,8 +249,8 @@ final class RevisionPreservingApplier implements ChangeApplier {
   private static void check(long revision, TxnResponse answer) throws CtlFailure {
     if (answer.getHeader().getRevision() != revision) {
       throw CtlFailure.error(
-          ("revision %d of the source became %d of the target: another client writes to the target;"
-                  + " seed it again from the source")
+          ("revision %d of the source became %d of the target: another client writes"
+                  + " to the target; recreate the target with migrate --data-dir")
               .formatted(revision, answer.getHeader().getRevision()));
     }
   }

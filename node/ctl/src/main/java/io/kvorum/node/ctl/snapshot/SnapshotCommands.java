@@ -34,7 +34,8 @@ public final class SnapshotCommands {
                   FlagSpec.toggle(
                       "mark-compacted", "with --bump-revision: mark older revisions compacted"),
                   FlagSpec.number(
-                      "lease-grace", "seconds after the start during which no lease expires")))
+                      "lease-grace",
+                      "do not expire leases for this many seconds after the member starts")))
           .toList();
 
   public static final List<Subcommand> ALL =

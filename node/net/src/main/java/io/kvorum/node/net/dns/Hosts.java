@@ -32,7 +32,7 @@ public final class Hosts extends NameResolverProvider {
     try {
       return new URI(SCHEME, null, "/" + port + "/" + host, null).toString();
     } catch (URISyntaxException e) {
-      throw new IllegalArgumentException("no host: " + host, e);
+      throw new IllegalArgumentException("invalid host: " + host, e);
     }
   }
 

@@ -68,7 +68,7 @@ public final class PemFile {
         throw failure("holds a damaged RSA key: " + e.getMessage());
       }
     }
-    throw failure("is not enough for keys other than RSA: name the public key, too");
+    throw failure("is not an RSA key, so its public key cannot be derived: set pub-key as well");
   }
 
   private interface Reading<T> {

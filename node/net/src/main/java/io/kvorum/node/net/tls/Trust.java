@@ -110,7 +110,7 @@ public final class Trust extends X509ExtendedTrustManager {
     if (authorities != null) {
       if (host != null && !isFor(host, shown[0])) {
         throw new CertificateException(
-            "%s is not for %s, but for %s"
+            "certificate %s is not valid for %s, only for %s"
                 .formatted(shown[0].getSubjectX500Principal(), host, names(shown[0])));
       }
       new CertPathSearch(authorities, List.of(shown), purpose).require();

@@ -55,8 +55,8 @@ public final class ClientEndpoints {
       throw configuration(
           "no endpoints found: no endpoint that "
               + members.domain()
-              + " lists has a valid certificate for it; --insecure-discovery accepts them"
-              + " anyway");
+              + " lists has a certificate that is valid for that domain; use"
+              + " --insecure-discovery to skip this check");
     }
     LOG.atInfo().addKeyValue("domain", members.domain()).log("discovered endpoints {}", found);
     return found;

@@ -444,7 +444,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
       // A member may fragment the revision differently the next time.
       end(
           Status.UNAVAILABLE.withDescription(
-              "the client reads too slowly for a revision of this size"),
+              "the client is too slow to receive the fragments of a large revision; restart the watch"),
           new Metadata());
       return;
     }

@@ -75,7 +75,7 @@ final class MemberSync implements AutoCloseable {
           try {
             endpoints.add(Endpoint.parse(url));
           } catch (IllegalArgumentException e) {
-            LOG.warn("a member serves clients at {}: {}", url, e.getMessage());
+            LOG.warn("ignoring a member's invalid client URL {}: {}", url, e.getMessage());
           }
         }
       }

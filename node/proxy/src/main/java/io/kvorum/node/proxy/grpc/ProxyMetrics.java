@@ -48,8 +48,11 @@ public final class ProxyMetrics implements MetricsText {
     gauge("etcd_grpc_proxy_cache_keys_total", "Responses in the cache.", cachedKeys);
     counter("etcd_grpc_proxy_cache_hits_total", "Cache hits.", cacheHits);
     counter("etcd_grpc_proxy_cache_misses_total", "Cache misses.", cacheMisses);
-    gauge("kvorum_grpc_proxy_watchers", "Watches of clients.", watchers);
-    gauge("kvorum_grpc_proxy_upstream_watchers", "Watches on members.", upstreamWatchers);
+    gauge("kvorum_grpc_proxy_watchers", "Watches that clients have open on this proxy.", watchers);
+    gauge(
+        "kvorum_grpc_proxy_upstream_watchers",
+        "Watches that this proxy has open on members.",
+        upstreamWatchers);
     counter(
         "kvorum_grpc_proxy_renewals_asked_total",
         "Lease renewals received from clients.",

@@ -59,7 +59,7 @@ final class ProxyRegistration implements AutoCloseable {
         return;
       } catch (StatusRuntimeException e) {
         if (!told) {
-          LOG.warn("cannot register under {}: {}", registration.prefix(), e.getStatus());
+          LOG.warn("cannot register this proxy under {}: {}", registration.prefix(), e.getStatus());
           told = true;
         }
       }
@@ -142,7 +142,9 @@ final class ProxyRegistration implements AutoCloseable {
               .withDeadlineAfter(1, TimeUnit.SECONDS)
               .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
     } catch (StatusRuntimeException e) {
-      LOG.warn("the registration will expire with its lease: {}", e.getStatus());
+      LOG.warn(
+          "cannot remove this proxy's registration; it will expire with its lease: {}",
+          e.getStatus());
     }
   }
 

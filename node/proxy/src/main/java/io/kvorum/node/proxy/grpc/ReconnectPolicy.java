@@ -63,7 +63,10 @@ final class ReconnectPolicy {
   static Status told(Status status) {
     return isOfTheMember(status) && status.getCode() != Status.Code.UNAVAILABLE
         ? Status.UNAVAILABLE.withDescription(
-            "the member is lost: " + status.getCode() + ": " + status.getDescription())
+            "lost the connection to the member: "
+                + status.getCode()
+                + ": "
+                + status.getDescription())
         : status;
   }
 

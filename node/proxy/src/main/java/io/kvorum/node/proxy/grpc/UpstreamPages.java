@@ -55,7 +55,7 @@ final class UpstreamPages {
   private CompletableFuture<HttpAnswer> fetch(String path, List<Endpoint> left) {
     if (left.isEmpty()) {
       return CompletableFuture.completedFuture(
-          HttpAnswer.text(503, "no member answers for its " + path + "\n"));
+          HttpAnswer.text(503, "no member responded to GET " + path + "\n"));
     }
     // If the JDK rejects one endpoint's URL, the next endpoint is still tried.
     return CompletableFuture.completedFuture(left.getFirst())

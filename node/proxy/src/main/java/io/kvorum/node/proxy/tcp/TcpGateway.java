@@ -160,7 +160,7 @@ public final class TcpGateway implements AutoCloseable {
 
   private void accept(SocketChannel client) {
     if (connections.incrementAndGet() > MAX_CONNECTIONS) {
-      LOG.warn("refusing a connection: {} are already open", MAX_CONNECTIONS);
+      LOG.warn("refusing a connection: the limit of {} connections is reached", MAX_CONNECTIONS);
       var _ = client.close();
     } else {
       var arrival = new Arrival(client, new TcpRelay());
@@ -263,7 +263,10 @@ public final class TcpGateway implements AutoCloseable {
     long before = complainedNanos.get();
     if (now - before >= COMPLAINT_NANOS && complainedNanos.compareAndSet(before, now)) {
       LOG.warn(
-          "out of sockets with {} connections open: {}", connections.get(), cause.getMessage());
+          "cannot open a socket while {} connections are open; check the limit of"
+              + " open files (ulimit -n): {}",
+          connections.get(),
+          cause.getMessage());
     }
   }
 

@@ -50,7 +50,7 @@ public final class ClusterFile {
         | NullPointerException e) {
       throw StartFailure.configuration(
           file
-              + " does not hold the members of a cluster: delete it to discover them again ("
+              + " is not a valid member list: delete it to discover the members again ("
               + e
               + ")");
     }

@@ -51,7 +51,7 @@ final class ReconnectPolicyTest {
         ReconnectPolicy.told(Status.CANCELLED.withDescription("etcdserver: watch canceled"));
     assertThat(told.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(told.getDescription())
-        .isEqualTo("the member is lost: CANCELLED: etcdserver: watch canceled");
+        .isEqualTo("lost the connection to the member: CANCELLED: etcdserver: watch canceled");
     assertThat(ReconnectPolicy.told(Status.INTERNAL).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(ReconnectPolicy.told(Status.OK).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(losses.pauseMillis(Status.OK, 0)).isEqualTo(20);

@@ -167,7 +167,7 @@ final class ConfigFile {
         }
         notices.accept(
             ConfigNotice.warning(
-                "configuration file " + path + ": " + what + "; the last one counts"));
+                "configuration file " + path + ": " + what + "; the last value is used"));
       }
     }
   }

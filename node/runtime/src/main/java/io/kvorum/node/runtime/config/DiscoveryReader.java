@@ -133,7 +133,7 @@ final class DiscoveryReader {
             settings.value(ClusteringFlags.DISCOVERY_CACERT),
             settings.value(ClusteringFlags.DISCOVERY_INSECURE_SKIP_TLS_VERIFY));
     if (tls.certificate().isEmpty() != tls.key().isEmpty()) {
-      throw configuration("--discovery-cert and --discovery-key: set both or none");
+      throw configuration("--discovery-cert and --discovery-key: set both or neither");
     }
     return tls;
   }
@@ -147,8 +147,9 @@ final class DiscoveryReader {
     }
     if (password.isEmpty() != user.isEmpty()) {
       throw configuration(
-          "--discovery-user needs a password, as --discovery-user=name:password or with"
-              + " --discovery-password, and --discovery-password needs a user");
+          "the discovery service needs both a user and a password: set"
+              + " --discovery-user=name:password, or --discovery-user and"
+              + " --discovery-password");
     }
     return new DiscoveryConfig.Credentials(user, password);
   }

@@ -29,7 +29,9 @@ public record Endpoint(Scheme scheme, String host, int port) {
             case "https" -> Scheme.HTTPS;
             case String other ->
                 throw new IllegalArgumentException(
-                    "\"" + other + "\" is not a valid scheme: use http, https or none");
+                    "\""
+                        + other
+                        + "\" is not a valid scheme: use http or https, or omit the scheme");
           };
       text = text.substring(colon + 3);
       text = text.endsWith("/") ? text.substring(0, text.length() - 1) : text;

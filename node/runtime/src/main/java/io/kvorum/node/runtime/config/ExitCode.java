@@ -15,7 +15,9 @@ public enum ExitCode {
       "this member was removed from its cluster and cannot run again: delete its data",
       "delete the data directory; add a new member if you need one"),
   DAMAGED_LOG(
-      66, "a synced part of the log is damaged; the message names file and offset", Remedy.REPLACE),
+      66,
+      "the write-ahead log is damaged; the message names the file and the offset",
+      Remedy.REPLACE),
   DAMAGED_STATE(
       67, "the data directory or the state database is damaged or missing", Remedy.REPLACE),
   NEWER_DATA(
@@ -24,7 +26,7 @@ public enum ExitCode {
       "start the newer version again; nothing was changed"),
   BROKEN_INSTALLATION(
       69,
-      "a library is missing or cannot be loaded; the disk and the data are not the cause",
+      "a library is missing or cannot be loaded; the data is not affected",
       "use a complete image or package for this machine's platform; keep the data directory"),
   INTERNAL(
       70,
@@ -32,9 +34,9 @@ public enum ExitCode {
       "report it with this log; if it happens again at the next start, " + Remedy.REPLACE),
   DISK_FAILED(
       74,
-      "the disk refused a write or a sync; nothing was retried",
-      "free disk space or replace the disk, then restart the member; it reports"
-          + " at start if any acknowledged write was lost");
+      "a disk write or fsync failed; the member does not retry it",
+      "free disk space or replace the disk, then restart the member; if an"
+          + " acknowledged write was lost, it says so when it starts");
 
   /// Nested, because constants cannot use fields of their own class.
   private static final class Remedy {

@@ -46,7 +46,7 @@ record FlagList(String program, String purpose, List<Flag<?>> flags) {
     String word = command < arguments.size() ? arguments.get(command) : "";
     if (!word.equals("start")) {
       throw StartFailure.configuration(
-          "unknown command \"%s\" for \"%s\": there is %s start".formatted(word, program, program));
+          "unknown command \"%s\" for \"%s\"; use \"%s start\"".formatted(word, program, program));
     }
     var flagsAlone = new ArrayList<>(arguments);
     flagsAlone.remove(command);

@@ -262,8 +262,8 @@ final class GrpcProxyFlags {
                   MEMBER,
                   SWITCH,
                   "false",
-                  "the proxy asks the members in turn, and one may lag behind another; use"
-                      + " linearizable reads, or only one endpoint")));
+                  "the proxy balances reads over the members, which may be at different"
+                      + " revisions; use linearizable reads, or only one endpoint")));
 
   private GrpcProxyFlags() {}
 }

@@ -45,7 +45,7 @@ final class HelpText {
         Run with the configuration in a YAML file; other flags and variables are then ignored.
 
     Every flag takes one dash or two. Its environment variable is ETCD_ and its name in upper case
-    with underscores: ETCD_DATA_DIR for --data-dir. The flag wins over the variable.
+    with underscores: ETCD_DATA_DIR for --data-dir. A flag overrides its variable.
     """;
   }
 

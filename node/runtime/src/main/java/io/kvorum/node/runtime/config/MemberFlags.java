@@ -185,7 +185,7 @@ final class MemberFlags {
               MEMBER,
               whole(0, UINT32_MAX),
               "5",
-              "the state database is its own snapshot, there are no snapshot files to keep"),
+              "the member keeps no snapshot files"),
           noEffect(
               "max-wals",
               MEMBER,

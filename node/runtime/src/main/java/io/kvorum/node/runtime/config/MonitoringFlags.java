@@ -91,7 +91,7 @@ final class MonitoringFlags {
               TEXT,
               "{\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\": false,"
                   + " \"compress\": false}",
-              "it belongs to --enable-log-rotation"),
+              "the member does not rotate its log files"),
           noEffect(
               "log-package-levels",
               LOGGING,
@@ -104,7 +104,7 @@ final class MonitoringFlags {
               LOGGING,
               duration(Duration.ZERO),
               "300ms",
-              "slow calls are seen in the histograms of --metrics=extensive"),
+              "slow requests are not logged; use the latency histograms of --metrics=extensive"),
           noEffect("enable-distributed-tracing", TRACING, SWITCH, "false", NO_TRACING),
           noEffect("distributed-tracing-address", TRACING, TEXT, "localhost:4317", NO_TRACING),
           noEffect("distributed-tracing-service-name", TRACING, TEXT, "etcd", NO_TRACING),

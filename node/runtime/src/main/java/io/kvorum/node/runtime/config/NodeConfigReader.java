@@ -125,7 +125,7 @@ public final class NodeConfigReader {
           settings.subject(MemberFlags.LISTEN_PEER_URLS)
               + "="
               + Url.join(peers)
-              + " mixes http and https: use one of them, or both for every address");
+              + " mixes http and https: use one scheme for all addresses, or list every address with both");
     }
     return new NodeConfig.Listen(
         bindable(MemberFlags.LISTEN_PEER_URLS),
@@ -400,7 +400,9 @@ public final class NodeConfigReader {
                   text,
                   settings.subject(ClusteringFlags.AUTO_COMPACTION_RETENTION),
                   e.getMessage(),
-                  byRevision ? " of revisions" : ", or a whole number of hours"));
+                  byRevision
+                      ? " (the number of revisions to keep)"
+                      : ", or a whole number of hours"));
     }
   }
 }

@@ -81,7 +81,7 @@ public final class ProxyConfigReader {
     String text = settings.value(UpstreamFlags.LISTEN_ADDR);
     Endpoint listen = endpoint(UpstreamFlags.LISTEN_ADDR, text);
     if (listen.scheme() != Endpoint.Scheme.NONE) {
-      throw configuration("--listen-addr=" + text + " has a scheme: give host:port alone");
+      throw configuration("--listen-addr=" + text + " must be host:port, without a scheme");
     }
     return listen;
   }
@@ -114,7 +114,7 @@ public final class ProxyConfigReader {
   private List<Url> metrics() {
     List<Url> urls = settings.value(GrpcProxyFlags.METRICS_ADDR);
     if (urls.stream().anyMatch(Url::secure) && !listenTls().canListen() && !isSelfSigned()) {
-      throw configuration("--metrics-addr has https, which needs --cert-file and --key-file");
+      throw configuration("--metrics-addr uses https, which requires --cert-file and --key-file");
     }
     return urls;
   }
@@ -124,15 +124,20 @@ public final class ProxyConfigReader {
     long ttl = settings.value(GrpcProxyFlags.RESOLVER_TTL);
     if (prefix.isEmpty()) {
       if (ttl > 0) {
-        throw configuration("invalid resolver-prefix \"\": --resolver-ttl is set");
+        throw configuration(
+            "invalid resolver-prefix \"\": --resolver-ttl requires --resolver-prefix");
       }
       return Optional.empty();
     }
     if (ttl < 1) {
-      throw configuration("invalid resolver-ttl " + ttl + ": --resolver-prefix is set");
+      throw configuration(
+          "invalid resolver-ttl "
+              + ttl
+              + ": --resolver-prefix requires a --resolver-ttl of at least 1");
     }
     if (settings.value(GrpcProxyFlags.ADVERTISE_CLIENT_URL).isEmpty()) {
-      throw configuration("invalid advertise-client-url \"\": --resolver-prefix is set");
+      throw configuration(
+          "invalid advertise-client-url \"\": --resolver-prefix requires --advertise-client-url");
     }
     return Optional.of(new Registration(prefix, ttl));
   }

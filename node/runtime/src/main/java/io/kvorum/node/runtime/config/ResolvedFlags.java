@@ -123,7 +123,7 @@ final class ResolvedFlags {
           ConfigNotice.warning(
               "the configuration file "
                   + file.text()
-                  + " holds the whole configuration; ignored: "
+                  + " is used, so these flags and variables are ignored: "
                   + String.join(", ", ignored)));
     }
   }
@@ -141,7 +141,7 @@ final class ResolvedFlags {
             ConfigNotice.information(
                 "--"
                     + name
-                    + " is set and wins over the environment variable "
+                    + " overrides the environment variable "
                     + FlagTable.named(name).environmentName()));
       }
     }

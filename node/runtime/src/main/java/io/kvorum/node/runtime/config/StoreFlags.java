@@ -89,8 +89,8 @@ final class StoreFlags {
               STORE,
               duration(Duration.ZERO),
               "1m",
-              "the members compare hashes after a compaction as soon as that is cheap;"
-                  + " see --feature-gates"),
+              "the members compare hashes after a compaction, not on a timer; see"
+                  + " --feature-gates"),
           noEffect(
               "compaction-batch-limit", STORE, whole(0, Integer.MAX_VALUE), "1000", OWN_COMPACTION),
           noEffect(

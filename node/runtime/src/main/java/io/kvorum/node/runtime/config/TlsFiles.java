@@ -71,7 +71,8 @@ public record TlsFiles(
     if (!cipherSuites.isEmpty() && minVersion.equals("TLS1.3")) {
       throw StartFailure.configuration(
           suitesFlag
-              + " cannot be chosen for TLS 1.3: leave it out or set --tls-min-version=TLS1.2");
+              + " cannot be used with --tls-min-version=TLS1.3: remove it, or set"
+              + " --tls-min-version=TLS1.2");
     }
   }
 
@@ -81,7 +82,7 @@ public record TlsFiles(
       String set = certificate.isEmpty() ? keyFlag : certificateFlag;
       String missing = certificate.isEmpty() ? certificateFlag : keyFlag;
       throw StartFailure.configuration(
-          "--" + set + " is set and --" + missing + " is not: set both or none");
+          "--" + set + " is set and --" + missing + " is not: set both or neither");
     }
   }
 }

@@ -51,7 +51,7 @@ public sealed interface TokenSpec {
       throw failure(text, "a key is required: pub-key to verify tokens, priv-key to issue them");
     }
     if (method.family() == SignMethod.Family.HMAC && privateKey.isEmpty()) {
-      throw failure(text, "the secret of " + name + " is named by priv-key");
+      throw failure(text, name + " requires priv-key, the file with the shared secret");
     }
     return new Jwt(publicKey, privateKey, method, ttl(text, options));
   }

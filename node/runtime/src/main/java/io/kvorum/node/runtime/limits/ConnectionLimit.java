@@ -77,9 +77,8 @@ public final class ConnectionLimit {
     long last = complainedNanos.get();
     if (now - last >= COMPLAINT_NANOS && complainedNanos.compareAndSet(last, now)) {
       LOG.warn(
-          "refusing connections of {}: {} are open, and more would use up file"
-              + " descriptors or memory that the store needs; raise the limit of open files"
-              + " (ulimit -n, LimitNOFILE) or of memory",
+          "refusing new connections from {}: the limit of {} is reached; raise the"
+              + " limit of open files (ulimit -n, LimitNOFILE) or the memory limit",
           whose,
           most);
     }

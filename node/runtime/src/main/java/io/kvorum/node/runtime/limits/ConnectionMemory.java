@@ -69,8 +69,8 @@ public final class ConnectionMemory {
       Channel connection = largest.getKey().connection;
       log.warn(
           ("closing the connection of %s: its streams, requests and unread responses"
-                  + " use %d KiB of the %d MiB for all connections; fix that client or raise"
-                  + " the memory limit")
+                  + " use %d KiB of the %d MiB that all connections share; fix that client or"
+                  + " raise the memory limit")
               .formatted(connection.remoteAddress(), largest.getValue() >> 10, capacity >> 20));
       forget(largest.getKey());
       // Bypass the handlers, which would wait for the streams to end.

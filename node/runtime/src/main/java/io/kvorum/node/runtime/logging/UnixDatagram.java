@@ -16,7 +16,9 @@ public final class UnixDatagram {
   /// @param place a path, or `@` and a name in the abstract namespace
   public static void send(String place, byte[] message) throws IOException {
     if (!Epoll.isAvailable()) {
-      throw new IOException("no such sockets here: " + Epoll.unavailabilityCause());
+      throw new IOException(
+          "unix datagram sockets are not supported on this platform: "
+              + Epoll.unavailabilityCause());
     }
     byte[] path = place.replaceFirst("^@", "\0").getBytes(StandardCharsets.UTF_8);
     Socket socket = Socket.newSocketDomainDgram();

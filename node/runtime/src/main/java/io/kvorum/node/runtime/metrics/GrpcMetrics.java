@@ -68,7 +68,7 @@ public final class GrpcMetrics extends ServerStreamTracer.Factory {
         .register(registry);
     CounterWithCallback.builder()
         .name("etcd_server_client_requests_total")
-        .help("Calls started, by the version of the client.")
+        .help("Calls started, by client API version.")
         .labelNames("type", "client_api_version")
         .callback(callback ->
             clients.forEach((labels, count) ->

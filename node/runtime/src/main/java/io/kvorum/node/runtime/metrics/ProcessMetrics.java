@@ -49,14 +49,21 @@ public final class ProcessMetrics {
     gauge(registry, "os_fd_used", "Open file descriptors.", ProcessMetrics::openFiles);
     gauge(registry, "os_fd_limit", "File descriptors allowed.", files::allowed);
     double started = System.currentTimeMillis() / 1e3;
-    gauge(registry, "process_start_time_seconds", "Start, in seconds since 1970.", () -> started);
+    gauge(
+        registry,
+        "process_start_time_seconds",
+        "Start time of the process, in seconds since the Unix epoch.",
+        () -> started);
     gauge(
         registry,
         "jvm_memory_used_bytes",
         "Used heap.",
         () -> Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory());
     gauge(
-        registry, "jvm_memory_max_bytes", "Largest heap.", () -> Runtime.getRuntime().maxMemory());
+        registry,
+        "jvm_memory_max_bytes",
+        "Maximum heap size.",
+        () -> Runtime.getRuntime().maxMemory());
   }
 
   private static void gauge(

@@ -42,7 +42,7 @@ final class StrictFraming extends DefaultHttpHeaders {
     }
     if (HttpHeaderNames.CONTENT_LENGTH.contentEqualsIgnoreCase(name) && repeated) {
       if (!value.toString().equals(get(name))) {
-        throw new IllegalArgumentException("two lengths");
+        throw new IllegalArgumentException("conflicting Content-Length headers");
       }
       return this;
     }

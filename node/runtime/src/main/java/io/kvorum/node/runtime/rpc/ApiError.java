@@ -126,7 +126,8 @@ public enum ApiError {
   /// The command needs a feature level that some members do not support.
   FEATURE_LEVEL_TOO_LOW(
       Status.Code.FAILED_PRECONDITION,
-      "kvorum: the cluster has members of an older version that can't carry out this request");
+      "kvorum: the cluster's feature level is too low for this request; upgrade"
+          + " all members and check --max-feature-level");
 
   private final String text;
 

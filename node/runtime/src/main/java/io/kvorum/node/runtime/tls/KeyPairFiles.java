@@ -38,7 +38,7 @@ record KeyPairFiles(List<X509Certificate> chain, PrivateKey key) {
     if (!new KeyMatch(key, leaf().getPublicKey()).holds()) {
       throw StartFailure.configuration(
           keyFile
-              + " is not the key of "
+              + " does not match the certificate in "
               + certificate
               + " ("
               + leaf().getSubjectX500Principal()
@@ -52,12 +52,13 @@ record KeyPairFiles(List<X509Certificate> chain, PrivateKey key) {
     Instant now = Instant.now();
     if (now.isAfter(leaf().getNotAfter().toInstant())) {
       LOG.warn(
-          "{} expired at {}: others refuse it; issue a new one, or check this machine's clock",
+          "{} expired at {}: clients and peers will reject it; issue a new one, or"
+              + " check this machine's clock",
           certificate,
           leaf().getNotAfter().toInstant());
     } else if (now.isBefore(leaf().getNotBefore().toInstant())) {
       LOG.warn(
-          "{} is valid only from {}: others refuse it; check this machine's clock",
+          "{} is valid only from {}: clients and peers will reject it; check this machine's clock",
           certificate,
           leaf().getNotBefore().toInstant());
     }

@@ -79,7 +79,10 @@ final class JwtKeys {
       }
     } catch (GeneralSecurityException | IllegalStateException e) {
       throw StartFailure.configuration(
-          "--auth-token: the key does not fit sign-method=" + method + ": " + e.getMessage());
+          "--auth-token: the key cannot be used with sign-method="
+              + method
+              + ": "
+              + e.getMessage());
     }
   }
 

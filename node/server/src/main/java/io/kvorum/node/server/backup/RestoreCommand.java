@@ -54,7 +54,7 @@ public final class RestoreCommand {
     if (!DEFAULTS.containsKey(name)) {
       throw new StartFailure(
           ExitCode.UNKNOWN_FLAG,
-          "unknown flag --%s of %s; there are: --%s, each with =value"
+          "unknown flag --%s for %s; the flags are --%s (write them as --flag=value)"
               .formatted(name, NAME, String.join(", --", new TreeMap<>(DEFAULTS).keySet())));
     }
     flags.put(name, equals < 0 ? "true" : text.substring(equals + 1));

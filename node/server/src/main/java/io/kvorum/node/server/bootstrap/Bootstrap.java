@@ -101,9 +101,9 @@ public final class Bootstrap {
       throw configuration(
           "this member belongs to cluster "
               + MemberIds.text(decision.identity().clusterId())
-              + ", --expect-cluster-id="
+              + ", which does not match --expect-cluster-id="
               + MemberIds.text(expected)
-              + " expects a different one: check --data-dir and the --initial flags");
+              + ": check --data-dir and the --initial-* flags");
     }
     if (directory.stored().isEmpty()) {
       directory.write(
@@ -134,14 +134,14 @@ public final class Bootstrap {
     if (!directory.hasLog()) {
       throw new StartFailure(
           ExitCode.DAMAGED_LOG,
-          "the log of this member is missing in "
+          "this member's write-ahead log is missing from "
               + directory.folders().log()
               + ": check --wal-dir; if it is lost, remove the member and add a new one");
     }
     if (!directory.hasState()) {
       throw new StartFailure(
           ExitCode.DAMAGED_STATE,
-          "the state of this member is missing in "
+          "this member's state database is missing from "
               + directory.folders().state()
               + ": if it is lost, remove the member and add a new one");
     }
@@ -159,7 +159,7 @@ public final class Bootstrap {
               + MemberIds.text(identity.memberId())
               + " of cluster "
               + MemberIds.text(identity.clusterId())
-              + ", the flags describe member "
+              + ", but the flags describe member "
               + MemberIds.text(again.identity().memberId())
               + " of cluster "
               + MemberIds.text(again.identity().clusterId())
@@ -243,7 +243,7 @@ public final class Bootstrap {
               + from
               + " belongs to cluster "
               + MemberIds.text(view.clusterId())
-              + ", the flags describe cluster "
+              + ", but the flags describe cluster "
               + MemberIds.text(clusterId)
               + ": check --initial-cluster and --initial-cluster-token");
     }
@@ -406,7 +406,7 @@ public final class Bootstrap {
             + MemberIds.text(memberId)
             + " has already been bootstrapped in cluster "
             + MemberIds.text(view.clusterId())
-            + ", and this data directory is empty: its votes are lost with its data;"
+            + ", but its data directory is empty: check --data-dir; if the data is lost,"
             + " remove the member and add a new one");
   }
 

@@ -182,7 +182,7 @@ public final class DataDirectory implements AutoCloseable {
           ExitCode.DAMAGED_STATE,
           "the data directory "
               + member
-              + " holds a log or a state but no IDENTITY file, so their owner is unknown");
+              + " contains data but no IDENTITY file, so it is unknown which member the data belongs to");
     }
   }
 
@@ -208,7 +208,7 @@ public final class DataDirectory implements AutoCloseable {
               + member
               + " has format "
               + text
-              + ", this program reads formats up to "
+              + ", but this version supports formats up to "
               + FORMAT
               + ": run a newer version");
     }
@@ -222,9 +222,10 @@ public final class DataDirectory implements AutoCloseable {
         throw StartFailure.configuration(
             "the data directory "
                 + dataDirectory
-                + " holds data of etcd ("
+                + " contains etcd's data ("
                 + foreign
-                + "): start with another --data-dir and copy the keys over");
+                + "), which Kvorum cannot open: use another --data-dir, and move the data"
+                + " with 'ctl migrate' or 'ctl snapshot restore'");
       }
     }
   }

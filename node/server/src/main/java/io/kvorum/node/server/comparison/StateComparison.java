@@ -219,7 +219,9 @@ public final class StateComparison {
   }
 
   private void accuse(MemberId member, Runnable then) {
-    LOG.error("the data of member {} differs from the majority's", member);
+    LOG.error(
+        "the data of member {} differs from the majority's; remove that member and add a new one",
+        member);
     if (backend.alarms().contains(accusation(member))) {
       then.run();
     } else {

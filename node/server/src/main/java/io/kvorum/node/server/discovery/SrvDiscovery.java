@@ -166,7 +166,7 @@ public final class SrvDiscovery {
             + urls
             + " is at "
             + Url.join(self.peerUrls())
-            + (unknown.isEmpty() ? "" : "; without an address: " + unknown),
+            + (unknown.isEmpty() ? "" : "; cannot resolve: " + unknown),
         !unknown.isEmpty());
   }
 

@@ -67,7 +67,7 @@ public final class Defragmentation {
       LOG.info("defragmented");
       return new Answer.ReadReady();
     } catch (RuntimeException failure) {
-      LOG.warn("the defragmentation ended early", failure);
+      LOG.warn("defragmentation did not finish", failure);
       return new Answer.Stopped();
     } finally {
       counters.defragmenting.decrement();

@@ -81,7 +81,7 @@ final class MemberRecovery {
         .tornTail()
         .ifPresent(torn ->
             LOG.info(
-                "truncated an incomplete write at the end of {} at {}",
+                "truncated an incomplete write at the end of {} (offset {})",
                 torn.path(),
                 torn.offset()));
     KvStateMachine kv = stateHolder.current().kv();

@@ -107,7 +107,9 @@ public final class RunningMember implements Member {
     parts.v2.start(parts.raftStage.loop());
     startTimers();
     LOG.info(
-        "member {} started at entry {}", self, parts.stateHolder.current().kv().appliedIndex());
+        "member {} started at applied index {}",
+        self,
+        parts.stateHolder.current().kv().appliedIndex());
   }
 
   private void introducePeers() {
@@ -244,7 +246,7 @@ public final class RunningMember implements Member {
   }
 
   private void failed(Throwable failure) {
-    LOG.error("the member stops", failure);
+    LOG.error("stopping the member because of an error", failure);
     stop(StopReasons.of(failure));
   }
 

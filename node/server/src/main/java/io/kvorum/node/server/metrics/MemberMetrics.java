@@ -144,7 +144,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         "Runtime of the server.",
         "server_go_version",
         "java" + Runtime.version().feature());
-    info("kvorum_version", "Version of the product.", "version", Version.product());
+    info("kvorum_version", "Version of Kvorum.", "version", Version.product());
     GaugeWithCallback.builder()
         .name("kvorum_feature_level")
         .help(
@@ -191,7 +191,10 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
   }
 
   private void registerVolume(File data) {
-    bytes("kvorum_volume_size_bytes", "Size of the data's file system.", data::getTotalSpace);
+    bytes(
+        "kvorum_volume_size_bytes",
+        "Size of the file system that holds the data directory.",
+        data::getTotalSpace);
     bytes(
         "kvorum_volume_available_bytes",
         "Free space that the member may use.",
@@ -209,7 +212,8 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
   private void registerStanding() {
     standing(
         "etcd_server_has_leader", "Whether a leader is known.", s -> s.leaderId() != 0 ? 1 : 0);
-    standing("etcd_server_is_leader", "Whether this member leads.", s -> s.leader() ? 1 : 0);
+    standing(
+        "etcd_server_is_leader", "Whether this member is the leader.", s -> s.leader() ? 1 : 0);
     standing(
         "etcd_server_is_learner", "Whether this member is a learner.", s -> s.learner() ? 1 : 0);
     standing(
@@ -250,7 +254,10 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         "etcd_server_heartbeat_send_failures_total",
         "Heartbeats that could not be sent.",
         c -> c.heartbeatsFailed);
-    total("etcd_server_slow_read_indexes_total", "Reads that waited long.", c -> c.readsSlow);
+    total(
+        "etcd_server_slow_read_indexes_total",
+        "Linearizable reads that waited more than 500 ms for the read index.",
+        c -> c.readsSlow);
     total("etcd_server_read_indexes_failed_total", "Reads that failed.", c -> c.readsFailed);
     registerDurations();
     total("etcd_debugging_server_lease_expired_total", "Leases expired.", c -> c.leasesExpired);
@@ -260,14 +267,17 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         "etcd_debugging_lease_renewed_total",
         "Leases renewed by this leader.",
         c -> c.leasesRenewed);
-    total("etcd_mvcc_put_total", "Puts asked for.", c -> c.puts);
-    total("etcd_mvcc_delete_total", "Deletions asked for.", c -> c.deletes);
-    total("etcd_mvcc_range_total", "Ranges asked for.", c -> c.ranges);
-    total("etcd_mvcc_txn_total", "Transactions asked for.", c -> c.transactions);
+    total("etcd_mvcc_put_total", "Put requests received.", c -> c.puts);
+    total("etcd_mvcc_delete_total", "Delete requests received.", c -> c.deletes);
+    total("etcd_mvcc_range_total", "Range requests received.", c -> c.ranges);
+    total("etcd_mvcc_txn_total", "Transaction requests received.", c -> c.transactions);
     now("etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes of puts.", c -> c.putBytes);
     now("etcd_debugging_mvcc_watcher_total", "Watchers.", c -> c.watchers);
     now("etcd_debugging_mvcc_watch_stream_total", "Watch streams.", c -> c.watchStreams);
-    now("etcd_debugging_mvcc_slow_watcher_total", "Watchers behind.", c -> c.slowWatchers);
+    now(
+        "etcd_debugging_mvcc_slow_watcher_total",
+        "Watchers that are behind the current revision.",
+        c -> c.slowWatchers);
     total("etcd_debugging_mvcc_events_total", "Events sent to watchers.", c -> c.events);
     standing("etcd_debugging_auth_revision", "The auth revision.", Standing::authRevision);
     GaugeWithCallback.builder()

@@ -60,18 +60,23 @@ final class PeerInterceptor implements ServerInterceptor {
               .equals(PeerGrpc.getDescribeMethod().getFullMethodName());
       return open
           ? next.startCall(call, headers)
-          : refused(call, Status.UNAUTHENTICATED.withDescription("no member"), new Metadata());
+          : refused(
+              call,
+              Status.UNAUTHENTICATED.withDescription("the sender is not a member"),
+              new Metadata());
     }
     Refusal refusal = refusal(sender);
     if (refusal != null) {
       String reason = reason(refusal, sender);
-      refusals.warn("refused a call of " + caller(sender, call) + ": " + reason);
+      refusals.warn("rejected a peer request from " + caller(sender, call) + ": " + reason);
       return refused(
           call, Status.FAILED_PRECONDITION.withDescription(reason), PeerHeaders.refusal(refusal));
     }
     if (!known.test(sender.from())) {
       refusals.warn(
-          "refused a call of " + caller(sender, call) + ": the cluster has no such member");
+          "rejected a peer request from "
+              + caller(sender, call)
+              + ": the cluster has no such member");
       return refused(call, STRANGER, new Metadata());
     }
     return Contexts.interceptCall(
@@ -119,12 +124,15 @@ final class PeerInterceptor implements ServerInterceptor {
   private String reason(Refusal refusal, Sender sender) {
     return switch (refusal) {
       case PROTOCOL ->
-          "it speaks peer protocol %d, this member %d"
+          "the sender uses peer protocol %d, but the receiver uses %d"
               .formatted(sender.protocol(), PeerHeaders.PROTOCOL);
       case CLUSTER ->
-          "it belongs to cluster %x, this member to %x".formatted(sender.clusterId(), clusterId);
-      case RECEIVER -> "it looks for member %s, this is %s".formatted(sender.to(), self);
-      case REMOVED -> "it was removed from the cluster";
+          "the sender belongs to cluster %x, but the receiver belongs to cluster %x"
+              .formatted(sender.clusterId(), clusterId);
+      case RECEIVER ->
+          "the sender expects member %s at this address, but the receiver is member %s"
+              .formatted(sender.to(), self);
+      case REMOVED -> "the sender was removed from the cluster";
     };
   }
 

@@ -203,7 +203,8 @@ final class PeerLink {
       if (refusal == Refusal.REMOVED) {
         owner.removedSays(peer);
       } else if (refusal != null && tellsRefusals) {
-        refusals.warn("member " + peer + " refuses this member: " + status.getDescription());
+        refusals.warn(
+            "member " + peer + " rejected this member's connection: " + status.getDescription());
       } else if (tellsRefusals && !wasOpen) {
         tellOnce(status);
       }

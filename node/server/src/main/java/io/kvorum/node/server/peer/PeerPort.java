@@ -98,7 +98,7 @@ public final class PeerPort implements AutoCloseable {
       try {
         server = builder().build().start();
       } catch (IOException e) {
-        throw StartFailure.cannotListen("the address for peers " + config.listen(), e);
+        throw StartFailure.cannotListen("the peer address " + config.listen(), e);
       }
     }
   }

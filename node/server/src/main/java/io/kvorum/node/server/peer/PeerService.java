@@ -89,7 +89,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       if (cluster.isRemoved(member)) {
         end(
             member,
-            Status.FAILED_PRECONDITION.withDescription("it was removed from the cluster"),
+            Status.FAILED_PRECONDITION.withDescription("the sender was removed from the cluster"),
             PeerHeaders.refusal(PeerHeaders.Refusal.REMOVED));
       }
     }

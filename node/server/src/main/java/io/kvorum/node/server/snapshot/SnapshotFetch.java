@@ -158,7 +158,7 @@ public final class SnapshotFetch {
     if (manifest.getFormat() != SnapshotSender.FORMAT) {
       throw new StoreFailure(
           StoreFailure.Kind.NEWER_FORMAT,
-          "the leader's snapshot has format %d, this program knows %d; run the leader's version"
+          "the leader's snapshot has format %d, but this version supports format %d; run the leader's version"
               .formatted(manifest.getFormat(), SnapshotSender.FORMAT),
           null);
     }
@@ -217,7 +217,7 @@ public final class SnapshotFetch {
       FileChunk chunk = chunks.next();
       if (chunk.getOffset() != channel.size()
           || SnapshotSender.crc(chunk.getData()) != chunk.getCrc()) {
-        throw new IOException("a damaged part of %s arrived".formatted(file.getName()));
+        throw new IOException("received a damaged chunk of %s".formatted(file.getName()));
       }
       var data = chunk.getData().asReadOnlyByteBuffer();
       while (data.hasRemaining()) {

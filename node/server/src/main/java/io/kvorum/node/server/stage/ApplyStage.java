@@ -209,7 +209,10 @@ public final class ApplyStage {
         answers.answer(caller, answer);
       }
       if (answer instanceof Answer.Applied(Outcome.Unreadable(String reason))) {
-        LOG.warn("entry {} is skipped on every member: {}", work.entries().get(i).index(), reason);
+        LOG.warn(
+            "log entry {} cannot be decoded, so every member skips it: {}",
+            work.entries().get(i).index(),
+            reason);
       }
     }
     answers.flush();

@@ -14,8 +14,8 @@ record V2Error(int code, String message, String cause, long index) {
 
   /// The cause given for all requests while auth is enabled.
   static final String NO_USERS =
-      "API v2 has no users here, so it is closed while authentication is on: use API v3, or switch"
-          + " authentication off (auth disable)";
+      "API v2 is unavailable while authentication is enabled: use API v3, or run"
+          + " 'auth disable'";
 
   static final V2Error UNAUTHORIZED =
       new V2Error(110, "The request requires user authentication", NO_USERS, 0);

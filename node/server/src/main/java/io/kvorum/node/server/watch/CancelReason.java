@@ -39,8 +39,8 @@ final class CancelReason {
   }
 
   static String tooWide(long revision) {
-    return ("kvorum: revision %d has more events than this member has memory for;"
-            + " watch with fragments, or from revision %d on")
+    return ("kvorum: revision %d has more events than this member has memory for; set"
+            + " the watch's fragment option, or start the watch at revision %d")
         .formatted(revision, revision + 1);
   }
 }

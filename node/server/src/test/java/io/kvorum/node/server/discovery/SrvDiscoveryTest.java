@@ -95,7 +95,7 @@ final class SrvDiscoveryTest {
     records("etcd-server", 1);
     assertThatThrownBy(() -> find(PLACE, "x", "http://10.0.0.9:2380"))
         .hasMessageStartingWith("cannot find local etcd member \"x\" in SRV records")
-        .hasMessageEndingWith("without an address: [10.0.0.9]");
+        .hasMessageEndingWith("cannot resolve: [10.0.0.9]");
     assertThatThrownBy(() -> find(PLACE, "a", "https://infra1.example.com:2380"))
         .hasMessage(
             "bootstrap at http://infra1.example.com:2380 from DNS has scheme mismatch with expected"

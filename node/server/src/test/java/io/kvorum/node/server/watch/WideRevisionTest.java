@@ -134,8 +134,8 @@ final class WideRevisionTest {
     assertThat(last.getCanceled()).isTrue();
     assertThat(last.getCancelReason())
         .isEqualTo(
-            "kvorum: revision 62 has more events than this member has memory for;"
-                + " watch with fragments, or from revision 63 on");
+            "kvorum: revision 62 has more events than this member has memory for; set"
+                + " the watch's fragment option, or start the watch at revision 63");
   }
 
   @Test

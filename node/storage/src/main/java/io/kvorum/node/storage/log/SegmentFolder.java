@@ -202,7 +202,7 @@ public final class SegmentFolder implements SegmentFiles {
     String reason =
         switch (e) {
           case AccessDeniedException _ ->
-              "permission denied; it must belong to the user of this process";
+              "permission denied; it must be writable by the user that runs this process";
           case NoSuchFileException _ -> "no such file";
           case FileAlreadyExistsException _ -> "it exists already";
           case FileSystemException named when named.getReason() != null -> named.getReason();

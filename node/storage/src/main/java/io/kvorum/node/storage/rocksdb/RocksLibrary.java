@@ -62,12 +62,12 @@ final class RocksLibrary {
     } catch (IOException | RuntimeException | UnsatisfiedLinkError e) {
       throw new UnsatisfiedLinkError(
           missing
-              + " and cannot be loaded from the folder for temporary files, "
+              + " and cannot be loaded from the temporary directory, "
               + System.getProperty("java.io.tmpdir")
               + ": "
               + e.getMessage()
               + "; it must be writable, not mounted noexec, and have 20 MB free; choose"
-              + " another with JAVA_TOOL_OPTIONS=-Djava.io.tmpdir=FOLDER");
+              + " another with JAVA_TOOL_OPTIONS=-Djava.io.tmpdir=DIR");
     }
   }
 

@@ -119,7 +119,7 @@ public final class RocksStore implements KvStore {
       close();
       throw new StoreFailure(
           StoreFailure.Kind.NEWER_FORMAT,
-          "the state in %s has format %s, this program knows %d; run a newer version"
+          "the state in %s has format %s, but this version supports format %d; run a newer version"
               .formatted(folder, Arrays.toString(found), FORMAT),
           null);
     }

@@ -8,7 +8,7 @@ public final class FeatureLevelException extends RuntimeException {
     super(
         "the cluster has feature level "
             + level
-            + ", this program supports up to "
+            + ", but this version supports levels up to "
             + KvStateMachine.MAX_FEATURE_LEVEL
             + "; run a newer version");
   }
