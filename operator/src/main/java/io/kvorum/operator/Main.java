@@ -54,7 +54,7 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
-    rememberNamesBriefly();
+    disableNegativeDnsCache();
     try {
       OperatorOptions options = OperatorOptions.parse(List.of(arguments), System.getenv());
       if (!options.printHelpIfAsked()) {
@@ -76,7 +76,7 @@ public final class Main {
   }
 
   /// Turns off negative DNS caching: a Pod's name may appear just after a failed lookup.
-  private static void rememberNamesBriefly() {
+  private static void disableNegativeDnsCache() {
     Security.setProperty("networkaddress.cache.negative.ttl", "0");
     Security.setProperty("networkaddress.cache.ttl", NAME_SECONDS);
     // gRPC has its own DNS cache, and reads its TTL from this system property.

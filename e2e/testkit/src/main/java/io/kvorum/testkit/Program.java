@@ -174,13 +174,13 @@ public final class Program implements AutoCloseable {
   public static void needs(String... programs) {
     for (String program : programs) {
       if (isMissing(program)) {
-        leaveOut(program + " is not on the PATH");
+        skipTest(program + " is not on the PATH");
       }
     }
   }
 
   /// Skips a test that this machine cannot run. With `CI=true` the test fails instead.
-  public static void leaveOut(String reason) {
+  public static void skipTest(String reason) {
     if ("true".equals(System.getenv("CI"))) {
       throw new AssertionError(reason);
     }

@@ -24,7 +24,7 @@ public final class EventRecorder {
   private static final Logger LOG = LoggerFactory.getLogger(EventRecorder.class);
 
   /// The conditions that report a problem when they are true.
-  private static final Set<String> TROUBLES = Set.of("Stalled", "Degraded");
+  private static final Set<String> PROBLEM_CONDITIONS = Set.of("Stalled", "Degraded");
 
   private final KubernetesClient client;
   private final String identity;
@@ -34,7 +34,7 @@ public final class EventRecorder {
     this.identity = identity;
   }
 
-  public void tell(StoreCluster cluster, Step step, StepOutcome outcome) {
+  public void recordStep(StoreCluster cluster, Step step, StepOutcome outcome) {
     String reason = step.eventReason();
     if (!reason.isEmpty() && outcome instanceof StepOutcome.Made) {
       String subject = step.member().isEmpty() ? "" : step.member() + ": ";
@@ -56,7 +56,7 @@ public final class EventRecorder {
     return status == null || status.conditions() == null
         ? Stream.empty()
         : status.conditions().stream()
-            .filter(condition -> TROUBLES.contains(condition.getType()))
+            .filter(condition -> PROBLEM_CONDITIONS.contains(condition.getType()))
             .filter(condition -> condition.getStatus().equals("True"));
   }
 

@@ -127,7 +127,7 @@ public final class Ownership {
         .stream()
         .filter(record -> ClusterObjects.isOwn(settings, record))
         .flatMap(record -> Stream.<HasMetadata>concat(Stream.of(record), volumeOf(record)))
-        .filter(object -> !Labels.areWhole(settings, object));
+        .filter(object -> !Labels.hasClusterLabels(settings, object));
   }
 
   private Stream<PersistentVolumeClaim> volumeOf(StoreMember record) {

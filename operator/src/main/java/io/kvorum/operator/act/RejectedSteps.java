@@ -27,11 +27,11 @@ public final class RejectedSteps {
   private final Map<Step, Integer> conflicts = new HashMap<>();
 
   /// Records and returns a step's outcome. Too many conflicts count as a rejection.
-  public StepOutcome note(Step step, StepOutcome outcome, Instant now) {
+  public StepOutcome record(Step step, StepOutcome outcome, Instant now) {
     if (outcome instanceof StepOutcome.Conflict(String why)) {
       return conflicts.merge(step, 1, Integer::sum) < MOST_CONFLICTS
           ? outcome
-          : note(step, new StepOutcome.Refused(why), now);
+          : record(step, new StepOutcome.Refused(why), now);
     }
     if (outcome instanceof StepOutcome.Refused(String why)) {
       add(step, why, now);

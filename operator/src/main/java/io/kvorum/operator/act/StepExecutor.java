@@ -73,7 +73,7 @@ public final class StepExecutor {
           || e.getCode() == HttpURLConnection.HTTP_NOT_FOUND) {
         return new StepOutcome.Conflict(ApiRejection.message(e));
       }
-      return new StepOutcome.Refused(ApiRejection.words(e).orElseThrow(() -> e));
+      return new StepOutcome.Refused(ApiRejection.messageOf(e).orElseThrow(() -> e));
     }
   }
 
@@ -141,7 +141,7 @@ public final class StepExecutor {
     HasMetadata there = client.resource(object).get();
     if (there != null) {
       if (!ClusterObjects.isOwn(settings, there)) {
-        return notOurs(object);
+        return notOwned(object);
       }
       object.getMetadata().setUid(there.getMetadata().getUid());
     }
@@ -151,7 +151,7 @@ public final class StepExecutor {
     return written(answer);
   }
 
-  private static StepOutcome notOurs(HasMetadata object) {
+  private static StepOutcome notOwned(HasMetadata object) {
     return new StepOutcome.Refused(
         "%s %s already exists and does not belong to this cluster"
             .formatted(object.getKind(), object.getMetadata().getName()));
@@ -175,9 +175,9 @@ public final class StepExecutor {
       }
       HasMetadata there = client.resource(object).get();
       if (there != null && !ClusterObjects.isOwn(settings, there)) {
-        return notOurs(object);
+        return notOwned(object);
       }
-      if (there != null && !Labels.areWhole(settings, there)) {
+      if (there != null && !Labels.hasClusterLabels(settings, there)) {
         ownership.claim(settings, there);
       }
       throw e;
@@ -214,7 +214,7 @@ public final class StepExecutor {
       return new StepOutcome.NotMade("StoreMember " + save.member() + " changed in the meantime");
     }
     if (!save.record().peerUrl().equals(save.before().peerUrl())) {
-      noteScheme(namespace, save.member(), save.record());
+      recordScheme(namespace, save.member(), save.record());
     }
     there.setStatus(StatusMapper.text(save.record()));
     return written(client.resource(there).updateStatus());
@@ -234,7 +234,7 @@ public final class StepExecutor {
     return written(client.resource(there).updateStatus());
   }
 
-  private void noteScheme(String namespace, String name, StoreMemberRecord record) {
+  private void recordScheme(String namespace, String name, StoreMemberRecord record) {
     var claim = client.persistentVolumeClaims().inNamespace(namespace).withName(name);
     HasMetadata there = claim.get();
     if (there != null && there.getMetadata().getUid().equals(record.volumeUid())) {

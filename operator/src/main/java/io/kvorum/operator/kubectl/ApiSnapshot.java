@@ -68,7 +68,7 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
 
   ClusterSettings settings(StoreCluster cluster) {
     return ClusterSettings.of(cluster, all(PersistentVolumeClaim.class))
-        .onOpenShift(openShift.isHere())
+        .onOpenShift(openShift.isDetected())
         .under(new PodPolicy(defaultRepository(), List.of(), true));
   }
 

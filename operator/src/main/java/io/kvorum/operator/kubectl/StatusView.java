@@ -53,7 +53,7 @@ public record StatusView(
       case null -> "the operator has not reported a status yet";
       case "Hibernated" -> "all members are stopped, and their volumes are kept";
       case "Unknown" -> "the operator cannot tell whether it is available";
-      case "Down" -> "no quorum" + whoIsDown(status);
+      case "Down" -> "no quorum" + membersDown(status);
       default ->
           status.mayFail() == null
               ? "it is not available yet"
@@ -65,7 +65,7 @@ public record StatusView(
     };
   }
 
-  private static String whoIsDown(StoreClusterStatus status) {
+  private static String membersDown(StoreClusterStatus status) {
     String names = down(status).map(MemberStatus::name).collect(Collectors.joining(", "));
     return names.isEmpty() ? "" : ", and no response from " + names;
   }

@@ -79,7 +79,8 @@ public final class MemberCalls implements MemberStatusSource {
               name,
               new MemberEndpoint(address, Naming.CLIENT_PORT, settings.naming().host(name), tls));
         } catch (KubernetesClientException e) {
-          silent.put(name, new StatusOutcome.Silent(ApiRejection.words(e).orElseThrow(() -> e)));
+          silent.put(
+              name, new StatusOutcome.Silent(ApiRejection.messageOf(e).orElseThrow(() -> e)));
         }
       }
     }

@@ -280,9 +280,11 @@ public final class Observer {
       List<ObservedMember> members,
       Map<String, PersistentVolumeClaim> volumes) {
     List<PersistentVolumeClaim> own =
-        volumes.values().stream().filter(volume -> Labels.areWhole(settings, volume)).toList();
+        volumes.values().stream()
+            .filter(volume -> Labels.hasClusterLabels(settings, volume))
+            .toList();
     List<String> uids = own.stream().map(volume -> volume.getMetadata().getUid()).toList();
-    return records.values().stream().allMatch(record -> Labels.areWhole(settings, record))
+    return records.values().stream().allMatch(record -> Labels.hasClusterLabels(settings, record))
         && own.stream().allMatch(volume -> ClusterObjects.isMarked(settings, volume))
         && members.stream()
             .noneMatch(member ->
@@ -385,7 +387,7 @@ public final class Observer {
   }
 
   private String trouble(Pod pod, boolean answers, Instant now) {
-    String own = answers || PodMapper.awaitsVolume(pod, now) ? "" : PodMapper.words(pod);
+    String own = answers || PodMapper.awaitsVolume(pod, now) ? "" : PodMapper.messageOf(pod);
     boolean slow = now.isAfter(PodMapper.readinessSince(pod).plus(PodMapper.SLOW_TO_START));
     if (own.isEmpty() && slow && PodMapper.isBeingCreated(pod)) {
       own = latestWarning(pod);

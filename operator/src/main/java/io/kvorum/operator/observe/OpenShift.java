@@ -21,7 +21,7 @@ public final class OpenShift {
 
   /// Throws if the lookup fails, and retries on the next call. A wrong guess would produce rejected
   /// Pods or unwritable volumes.
-  public synchronized boolean isHere() {
+  public synchronized boolean isDetected() {
     if (here == null) {
       APIGroupList list = client.getApiGroups();
       here =

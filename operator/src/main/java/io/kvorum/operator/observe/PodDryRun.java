@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// deleted, because a rejection afterwards would leave a member down.
 final class PodDryRun {
 
-  private static final Duration GOOD_FOR = Duration.ofSeconds(30);
+  private static final Duration CACHE_TTL = Duration.ofSeconds(30);
 
   /// Serials start at 1, so this never collides with a member's name.
   private static final int PLACEHOLDER_SERIAL = 0;
@@ -75,7 +75,7 @@ final class PodDryRun {
     Answer known = answers.get(settings.uid());
     if (known == null
         || !known.template().equals(template)
-        || Duration.between(known.at(), now).abs().compareTo(GOOD_FOR) >= 0) {
+        || Duration.between(known.at(), now).abs().compareTo(CACHE_TTL) >= 0) {
 
       known = new Answer(template, ask(settings, desired, older), now);
       answers.put(settings.uid(), known);
@@ -99,7 +99,8 @@ final class PodDryRun {
       return "";
     } catch (KubernetesClientException e) {
       String words =
-          ApiRejection.words(e).orElse("the dry run of creating the Pod failed: " + e.getMessage());
+          ApiRejection.messageOf(e)
+              .orElse("the dry run of creating the Pod failed: " + e.getMessage());
       boolean roomComesBack =
           older != null && !asksForMore(older, wanted) && fitsInPlaceOf(older, words);
       // The API server checks the name last, so a name conflict means that the Pod is valid.

@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
 /// Converts a Pod to the planner's [PodState].
 final class PodMapper {
 
-  private static final Set<String> IMAGE_TROUBLES =
+  private static final Set<String> IMAGE_ERRORS =
       Set.of("ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull");
-  private static final Set<String> CONFIGURATION_TROUBLES =
+  private static final Set<String> CONFIGURATION_ERRORS =
       Set.of("CreateContainerConfigError", "CreateContainerError", "RunContainerError");
 
   /// A Pod that has not started after this time may have a problem.
@@ -140,10 +140,10 @@ final class PodMapper {
             .map(ContainerState::getWaiting)
             .map(w -> w.getReason())
             .orElse("");
-    if (IMAGE_TROUBLES.contains(waiting)) {
+    if (IMAGE_ERRORS.contains(waiting)) {
       return Trouble.IMAGE;
     }
-    if (CONFIGURATION_TROUBLES.contains(waiting)) {
+    if (CONFIGURATION_ERRORS.contains(waiting)) {
       return Trouble.CONFIGURATION;
     }
     if (dueAt(pod).filter(due -> now.isAfter(due.plus(OVERDUE))).isPresent()) {
@@ -157,7 +157,7 @@ final class PodMapper {
 
   /// The scheduler reports every new Pod as unschedulable until its volume is provisioned.
   static boolean awaitsVolume(Pod pod, Instant now) {
-    return words(pod).contains("unbound immediate PersistentVolumeClaims")
+    return messageOf(pod).contains("unbound immediate PersistentVolumeClaims")
         && now.isBefore(created(pod).plus(SLOW_TO_START));
   }
 
@@ -191,7 +191,7 @@ final class PodMapper {
   }
 
   /// Kubernetes' message on why the Pod is not running, or empty if there is none.
-  static String words(Pod pod) {
+  static String messageOf(Pod pod) {
     if (pod.getStatus() == null) {
       return "";
     }

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 final class AdoptionRules {
 
   /// The reason for creating a StoreMember for an existing volume.
-  static final String TAKEN_UP = "its volume already exists";
+  static final String VOLUME_EXISTS = "its volume already exists";
 
   private AdoptionRules() {}
 
@@ -73,23 +73,23 @@ final class AdoptionRules {
 
   /// Creates a StoreMember for each volume without one, while an adopted cluster has not responded
   /// yet or StoreMembers are missing. The members learn the membership from their data.
-  static Stream<Step> takeUp(Situation s) {
+  static Stream<Step> adoptVolumes(Situation s) {
     long recorded =
         s.observed().members().stream().filter(m -> m.record().memberId() != null).count();
     boolean recordsAreLost = recorded < s.observed().lastVoters() && !s.hibernates();
     boolean unheard = s.clusterRecord().clusterId() == null;
     return s.clusterRecord().bootstrapped() && !s.listKnown() && (unheard || recordsAreLost)
         ? s.observed().leftovers().volumes().entrySet().stream()
-            .map(volume -> takeUp(s, volume.getKey(), volume.getValue()))
+            .map(volume -> adoptVolumes(s, volume.getKey(), volume.getValue()))
         : Stream.empty();
   }
 
-  private static Step takeUp(Situation s, String name, Scheme scheme) {
+  private static Step adoptVolumes(Situation s, String name, Scheme scheme) {
     return new Step.CreateRecord(
         name,
         s.naming().serial(name).orElseThrow(),
         true,
         s.naming().peerUrl(name, scheme),
-        TAKEN_UP);
+        VOLUME_EXISTS);
   }
 }

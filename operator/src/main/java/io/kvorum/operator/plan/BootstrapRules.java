@@ -59,7 +59,7 @@ final class BootstrapRules {
     if (seed.record().volumeUid() == null) {
       return s.createVolume(seed);
     }
-    if (!DataSafety.dataIsThere(seed)) {
+    if (!DataSafety.hasData(seed)) {
       return startAgain(s, seed, "it lost its volume before the cluster was bootstrapped");
     }
     if (s.asksForAnotherSize(seed)) {

@@ -13,7 +13,7 @@ public final class DataSafety {
   /// Why the step is unsafe. Empty if it deletes no copy of the data, or if enough other copies
   /// exist.
   static Optional<String> objection(Situation s, Step step) {
-    return step.copyTaken()
+    return step.deletedCopy()
         .filter(member -> !othersHoldTheData(s, member) && mayHoldData(s, member))
         .map(member ->
             ("cannot delete the volume of %s until a quorum of other members is known to"
@@ -48,14 +48,14 @@ public final class DataSafety {
     boolean volumeGoes =
         switch (member.volume()) {
           case ReadResult.Unknown<VolumeState> _ -> true;
-          case ReadResult.Known<VolumeState>(VolumeState claim) -> goesWithPod(member, claim);
+          case ReadResult.Known<VolumeState>(VolumeState claim) -> isDeletedWithPod(member, claim);
         };
     return new Step.DeletePod(member.name(), pod.uid(), volumeGoes, reason);
   }
 
   /// Whether the claim with the member's data is terminating or gone. Removing a claim's finalizers
   /// deletes it at once, while the Pod keeps running on the volume.
-  private static boolean goesWithPod(ObservedMember member, VolumeState claim) {
+  private static boolean isDeletedWithPod(ObservedMember member, VolumeState claim) {
     String known = member.record().volumeUid();
     if (claim instanceof VolumeState.Present there
         && (there.terminating() || known == null || known.equals(there.uid()))) {
@@ -70,7 +70,7 @@ public final class DataSafety {
   }
 
   /// Whether the member's recorded volume exists and can be mounted.
-  public static boolean dataIsThere(ObservedMember member) {
+  public static boolean hasData(ObservedMember member) {
     return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState.Present volume)
         && !volume.terminating()
         && !volume.lost()
@@ -85,7 +85,7 @@ public final class DataSafety {
   /// Whether deleting the member's Pod would also delete its volume.
   public static boolean losesVolumeWithPod(ObservedMember member) {
     return member.volume() instanceof ReadResult.Known<VolumeState>(VolumeState claim)
-        && goesWithPod(member, claim)
+        && isDeletedWithPod(member, claim)
         && isHeld(member.pod());
   }
 

@@ -74,7 +74,7 @@ public record Forecast(List<Entry> entries, End end, String why) {
   private static boolean takesOverData(Step step) {
     return step instanceof Step.Inherit
         || (step instanceof Step.CreateRecord create
-            && create.reason().equals(AdoptionRules.TAKEN_UP));
+            && create.reason().equals(AdoptionRules.VOLUME_EXISTS));
   }
 
   /// The start of the next maintenance window, if a rolling restart is waiting for one.

@@ -27,7 +27,7 @@ final class MembershipRules {
     String reason =
         count(s)
             + (victim.healthy() ? "" : "; " + s.diagnose(victim).why())
-            + (isLeaving(s, victim) ? "; " + whyLeaving(s, victim) : "");
+            + (isLeaving(s, victim) ? "; " + reasonToRemove(s, victim) : "");
     if (!victim.healthy() || !s.isToBeReplaced(victim)) {
       return Optional.of(remove(s, victim, reason));
     }
@@ -43,12 +43,12 @@ final class MembershipRules {
     Instant now = s.observed().now();
     return new Step.SaveClusterRecord(
         s.clusterRecord()
-            .replacing(new ClusterRecord.Replacement(victim.name(), now, whyLeaving(s, victim)))
+            .replacing(new ClusterRecord.Replacement(victim.name(), now, reasonToRemove(s, victim)))
             .begin(Kind.REMOVE_MEMBER, victim.name(), now, reason),
         Kind.REMOVE_MEMBER.text() + " begins: " + reason);
   }
 
-  private static String whyLeaving(Situation s, ListedMember listed) {
+  private static String reasonToRemove(Situation s, ListedMember listed) {
     return s.isToBeReplaced(listed)
         ? OperationRules.requester(s) + " requested its replacement"
         : "its volume is being deleted";
@@ -117,7 +117,7 @@ final class MembershipRules {
   private static MemberDiagnosis diagnosisOfDue(Situation s, ListedMember listed) {
     MemberDiagnosis diagnosis = s.diagnose(listed);
     return s.isToBeReplaced(listed) && !(diagnosis instanceof MemberDiagnosis.DataGone)
-        ? new MemberDiagnosis.Failed(diagnosis.why() + "; " + whyLeaving(s, listed))
+        ? new MemberDiagnosis.Failed(diagnosis.why() + "; " + reasonToRemove(s, listed))
         : diagnosis;
   }
 
@@ -215,7 +215,7 @@ final class MembershipRules {
     if (next == null) {
       int serial = s.naming().serial(name).orElseThrow();
       String url = s.naming().peerUrl(name, s.schemeInUse());
-      return Optional.of(new Step.CreateRecord(name, serial, false, url, whyAdd(s)));
+      return Optional.of(new Step.CreateRecord(name, serial, false, url, reasonToAdd(s)));
     }
     return next.record().volumeUid() == null ? Optional.of(s.createVolume(next)) : Optional.empty();
   }
@@ -280,7 +280,7 @@ final class MembershipRules {
   }
 
   private static Step promoteOrRemove(Situation s, ListedMember listed, ObservedMember learner) {
-    String useless = whyUseless(s, listed, learner);
+    String useless = reasonToRemoveLearner(s, listed, learner);
     if (!useless.isEmpty()) {
       return s.within(
           Kind.REMOVE_MEMBER,
@@ -306,7 +306,8 @@ final class MembershipRules {
         new Step.Promote(learner.name(), listed.entry().id(), "the learner is healthy"));
   }
 
-  private static String whyUseless(Situation s, ListedMember listed, ObservedMember learner) {
+  private static String reasonToRemoveLearner(
+      Situation s, ListedMember listed, ObservedMember learner) {
     if (s.ownVoters().size() >= s.wanted()) {
       return "it is no longer needed";
     }
@@ -368,7 +369,7 @@ final class MembershipRules {
             .filter(o -> o.kind() == Kind.ADD_MEMBER || o.kind() == Kind.REPLACE_MEMBER)
             .filter(o -> isNew(s, o.target()))
             .map(o -> prepare(s, o.target()).orElseGet(() -> announce(s, o.target())))
-            .orElseGet(() -> begin(s, s.clusterRecord(), Kind.ADD_MEMBER, whyAdd(s))));
+            .orElseGet(() -> begin(s, s.clusterRecord(), Kind.ADD_MEMBER, reasonToAdd(s))));
   }
 
   /// Whether the target can still become a member. It must have the newest serial. If it has a
@@ -382,12 +383,12 @@ final class MembershipRules {
   private static boolean hasLostVolume(ObservedMember member) {
     return member.record().volumeUid() != null
         && member.volume() instanceof ReadResult.Known<VolumeState>
-        && !DataSafety.dataIsThere(member);
+        && !DataSafety.hasData(member);
   }
 
   private static Step announce(Situation s, String name) {
     String url = Objects.requireNonNull(s.member(name)).record().peerUrl();
-    return new Step.AddLearner(name, url, whyAdd(s));
+    return new Step.AddLearner(name, url, reasonToAdd(s));
   }
 
   private static String count(Situation s) {
@@ -396,7 +397,7 @@ final class MembershipRules {
         .formatted(members, members == 1 ? "member" : "members", s.size());
   }
 
-  private static String whyAdd(Situation s) {
+  private static String reasonToAdd(Situation s) {
     return s.leaving()
         .map(listed ->
             s.isToBeReplaced(listed)

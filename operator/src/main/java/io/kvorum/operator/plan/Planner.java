@@ -26,7 +26,7 @@ public final class Planner {
           Planner::supports,
           RecordRules::remember,
           RecordRules::cleanUp,
-          AdoptionRules::takeUp,
+          AdoptionRules::adoptVolumes,
           OperationRules::answer,
           RepairRules::hibernate,
           RepairRules::inPlace);

@@ -34,7 +34,7 @@ final class RecordRules {
         ? Stream.empty()
         : Stream.of(
             new Step.SaveRecord(
-                member.name(), member.record(), learned, whatIsNew(member.record(), learned)));
+                member.name(), member.record(), learned, describeChange(member.record(), learned)));
   }
 
   /// Whether the cluster has bootstrapped. If the status was lost, a member ID or the ConfigMap
@@ -83,7 +83,7 @@ final class RecordRules {
         whenHealthy.peerUrl(),
         whenHealthy.memberId(),
         whenHealthy.volumeUid(),
-        counts ? StoreMemberRecord.Outage.goesOn(before, s.observed().now()) : before,
+        counts ? StoreMemberRecord.Outage.extend(before, s.observed().now()) : before,
         diagnosis.why());
   }
 
@@ -100,7 +100,7 @@ final class RecordRules {
         : null;
   }
 
-  private static String whatIsNew(StoreMemberRecord old, StoreMemberRecord learned) {
+  private static String describeChange(StoreMemberRecord old, StoreMemberRecord learned) {
     if (old.phase() != learned.phase()) {
       return learned.reason().isEmpty()
           ? "it is now " + learned.phase().text()
@@ -154,7 +154,7 @@ final class RecordRules {
   }
 
   private static boolean keepsVolume(Situation s, ObservedMember member) {
-    return (s.wasReplaced(member.name()) || s.isAskedToLeave(member.name()))
+    return (s.wasReplaced(member.name()) || s.isReplacementRequested(member.name()))
         ? s.desired().retention().keepOnReplace()
         : s.desired().retention().keepOnScaleDown();
   }

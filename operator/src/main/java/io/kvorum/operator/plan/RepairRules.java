@@ -75,7 +75,7 @@ final class RepairRules {
   private static Optional<Step> repairPod(Situation s, ObservedMember member) {
     return switch (member.pod()) {
       case PodState.Absent() ->
-          DataSafety.dataIsThere(member)
+          DataSafety.hasData(member)
                   && (member.record().phase().votes() || member.seed() || !s.awaitsSecondLearner())
               ? Optional.of(createPod(s, member, Step.StartsAs.EXISTING, "it has no Pod"))
               : Optional.empty();

@@ -147,7 +147,7 @@ final class Situation {
         && learners().getFirst().entry().name().isEmpty()
         && first != null
         && first.pod() instanceof PodState.Absent
-        && DataSafety.dataIsThere(first)
+        && DataSafety.hasData(first)
         && observed.refused().steps().isEmpty()
         && operation().filter(o -> o.kind() != ClusterRecord.Kind.REMOVE_MEMBER).isPresent()
         && operationIsYoungerThan(SECOND_LEARNER_LIMIT);
@@ -277,7 +277,7 @@ final class Situation {
 
   /// Whether a StoreOperation asks to replace the member. Unlike `wasReplaced`, this still holds
   /// after a later replacement has overwritten `lastReplacement`.
-  boolean isAskedToLeave(String name) {
+  boolean isReplacementRequested(String name) {
     return observed.requests().stream()
         .anyMatch(r -> r.type() == OperationRequest.Type.REPLACE_MEMBER && r.member().equals(name));
   }

@@ -26,14 +26,14 @@ public sealed interface Step {
   }
 
   /// The member whose copy of the data this step deletes, if any.
-  default Optional<String> copyTaken() {
+  default Optional<String> deletedCopy() {
     return Optional.empty();
   }
 
   /// Whether the cluster's status must be unchanged since the decision. A late step could delete
   /// the last copy, rely on a replacement that is gone, or reuse an old name.
   default boolean mustBeFresh() {
-    return copyTaken().isPresent()
+    return deletedCopy().isPresent()
         || this instanceof RemoveMember
         || this instanceof CreateRecord
         || this instanceof CreateVolume;
@@ -90,7 +90,7 @@ public sealed interface Step {
   record DeleteVolume(String member, String uid, String reason) implements Step {
 
     @Override
-    public Optional<String> copyTaken() {
+    public Optional<String> deletedCopy() {
       return Optional.of(member);
     }
   }
@@ -123,7 +123,7 @@ public sealed interface Step {
   record DeletePod(String member, String uid, boolean withVolume, String reason) implements Step {
 
     @Override
-    public Optional<String> copyTaken() {
+    public Optional<String> deletedCopy() {
       return withVolume ? Optional.of(member) : Optional.empty();
     }
   }

@@ -39,16 +39,18 @@ public record StoreMemberRecord(
     /// The longest gap between two observations. A failover of the operator takes less.
     static final Duration LONGEST_PAUSE = Duration.ofMinutes(2);
 
-    private static final Duration NOTED_EVERY = Duration.ofMinutes(1);
+    private static final Duration UPDATE_INTERVAL = Duration.ofMinutes(1);
 
     /// Extends the outage by one observation. The result changes only once a minute.
-    static Outage goesOn(@Nullable Outage before, Instant now) {
+    static Outage extend(@Nullable Outage before, Instant now) {
       if (before == null
           || now.isBefore(before.seen)
           || now.isAfter(before.seen.plus(LONGEST_PAUSE))) {
         return new Outage(now, now);
       }
-      return now.isBefore(before.seen.plus(NOTED_EVERY)) ? before : new Outage(before.since, now);
+      return now.isBefore(before.seen.plus(UPDATE_INTERVAL))
+          ? before
+          : new Outage(before.since, now);
     }
   }
 

@@ -13,7 +13,7 @@ public final class ApiRejection {
 
   /// Status codes that do not mean the object is invalid: the error is transient, or the object has
   /// changed.
-  private static final Set<Integer> NO_JUDGEMENT =
+  private static final Set<Integer> TRANSIENT_CODES =
       Set.of(
           HttpURLConnection.HTTP_UNAUTHORIZED,
           HttpURLConnection.HTTP_NOT_FOUND,
@@ -26,8 +26,8 @@ public final class ApiRejection {
   private ApiRejection() {}
 
   /// The message of the rejection; empty if the error is transient.
-  public static Optional<String> words(KubernetesClientException e) {
-    return e.getCode() < HttpURLConnection.HTTP_BAD_REQUEST || NO_JUDGEMENT.contains(e.getCode())
+  public static Optional<String> messageOf(KubernetesClientException e) {
+    return e.getCode() < HttpURLConnection.HTTP_BAD_REQUEST || TRANSIENT_CODES.contains(e.getCode())
         ? Optional.empty()
         : Optional.of(message(e));
   }

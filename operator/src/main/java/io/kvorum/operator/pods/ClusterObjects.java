@@ -179,7 +179,7 @@ public final class ClusterObjects {
   /// Whether a volume has the expected labels and is not owned by the cluster.
   public static boolean isMarked(ClusterSettings settings, PersistentVolumeClaim volume) {
     return !isOwned(settings, volume)
-        && Labels.areWhole(settings, volume)
+        && Labels.hasClusterLabels(settings, volume)
         && (Labels.hasTlsDefaults(volume) || !settings.tlsDefaults())
         && !volume.getMetadata().getLabels().containsKey(Labels.INSTANCE);
   }

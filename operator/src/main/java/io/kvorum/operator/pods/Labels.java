@@ -52,7 +52,7 @@ public final class Labels {
   }
 
   /// Whether the object has both the cluster's name label and its UID label.
-  public static boolean areWhole(ClusterSettings settings, HasMetadata object) {
+  public static boolean hasClusterLabels(ClusterSettings settings, HasMetadata object) {
     return areOf(settings, object.getMetadata().getLabels()) && isFor(settings.naming(), object);
   }
 

@@ -96,12 +96,12 @@ record PodPatch(@Nullable PodSpec spec, String fault) {
       return patch;
     }
     ObjectNode result =
-        own instanceof ObjectNode object && !says(patch, "replace")
+        own instanceof ObjectNode object && !hasDirective(patch, "replace")
             ? object.deepCopy()
             : JSON.createObjectNode();
     for (var entry : patch.properties()) {
       String name = entry.getKey();
-      if (entry.getValue().isNull() || says(entry.getValue(), "delete")) {
+      if (entry.getValue().isNull() || hasDirective(entry.getValue(), "delete")) {
         result.remove(name);
       } else if (!name.equals(DIRECTIVE)) {
         result.set(name, merged(name, result.path(name), entry.getValue()));
@@ -116,7 +116,7 @@ record PodPatch(@Nullable PodSpec spec, String fault) {
     var added = new ArrayList<JsonNode>();
     for (JsonNode item : patch) {
       JsonNode ours = items.get(item.path(key));
-      if (says(item, "delete")) {
+      if (hasDirective(item, "delete")) {
         items.remove(item.path(key));
       } else if (ours != null) {
         // Replace a volume instead of merging it, because it may have only one source.
@@ -128,7 +128,7 @@ record PodPatch(@Nullable PodSpec spec, String fault) {
     return JSON.createArrayNode().addAll(items.values()).addAll(added);
   }
 
-  private static boolean says(JsonNode patch, String directive) {
+  private static boolean hasDirective(JsonNode patch, String directive) {
     return patch.path(DIRECTIVE).asText().equals(directive);
   }
 

@@ -145,7 +145,7 @@ public final class PodTemplate {
         .withSecurityContext(
             Objects.requireNonNullElseGet(extra.securityContext(), this::securityContext))
         .withImagePullSecrets(pullSecrets())
-        .withAffinity(Objects.requireNonNullElseGet(extra.affinity(), this::apart))
+        .withAffinity(Objects.requireNonNullElseGet(extra.affinity(), this::antiAffinity))
         .withNodeSelector(extra.nodeSelector())
         .withTolerations(Objects.requireNonNullElse(extra.tolerations(), List.of()))
         .withTopologySpreadConstraints(
@@ -317,7 +317,7 @@ public final class PodTemplate {
   }
 
   /// Prefers a separate node for each member, because members on one node fail together.
-  private Affinity apart() {
+  private Affinity antiAffinity() {
     return new AffinityBuilder()
         .withNewPodAntiAffinity()
         .addNewPreferredDuringSchedulingIgnoredDuringExecution()

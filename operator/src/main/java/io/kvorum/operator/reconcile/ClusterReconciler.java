@@ -80,7 +80,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
   private static final Duration AFTER_A_REFUSAL = Duration.ofSeconds(1);
 
   /// A hung member causes no Kubernetes event, so a stable cluster is polled too.
-  private static final Duration AT_REST = Duration.ofSeconds(5);
+  private static final Duration STABLE_POLL_INTERVAL = Duration.ofSeconds(5);
 
   /// The number of consecutive failures before the status reports them. Brief API errors are
   /// normal.
@@ -161,7 +161,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
         bundles
             .computeIfAbsent(id, _ -> new CertificateBundles(client))
             .keep(settings, pods, clock.instant());
-    settings = settings.onOpenShift(openShift.isHere());
+    settings = settings.onOpenShift(openShift.isDetected());
     settings =
         lastSettings.merge(
             id, settings.trusting(encryption.authorities()), ClusterSettings::orIfChanged);
@@ -170,7 +170,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
     Step step = decision.step();
     StoreClusterStatus before = cluster.getStatus();
     StepOutcome outcome =
-        refused.note(
+        refused.record(
             step,
             actor.perform(settingsFor(step, settings, view, before), view, step),
             clock.instant());
@@ -179,7 +179,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
         StatusBuilder.of(settings, view, taken, cluster.getMetadata().getGeneration(), before);
     metrics.reconciled(id, ClusterFigures.of(settings.desired(), view, status), step, outcome);
     log(id, step, outcome);
-    events.tell(cluster, step, outcome);
+    events.recordStep(cluster, step, outcome);
     // After a write, the next reconciliation starts immediately and can save minor changes.
     boolean canWait =
         outcome instanceof StepOutcome.Made
@@ -315,7 +315,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
       case StepOutcome.Nothing _ ->
           step instanceof Step.SaveClusterRecord
               ? AFTER_A_WRITE
-              : step instanceof Step.Done ? AT_REST : WHILE_WAITING;
+              : step instanceof Step.Done ? STABLE_POLL_INTERVAL : WHILE_WAITING;
     };
   }
 

@@ -69,7 +69,7 @@ final class ClusterHealth {
   }
 
   /// What the operator is doing or waiting for.
-  String doing() {
+  String activity() {
     return result.text();
   }
 
@@ -176,7 +176,7 @@ final class ClusterHealth {
   }
 
   /// The members whose Pods have an outdated template or still accept plaintext from peers.
-  List<String> behind() {
+  List<String> outdatedMembers() {
     return observed.members().stream()
         .filter(member -> member.pod() instanceof PodState.Present)
         .filter(member -> !hasTemplate(member, settings.desired().peerScheme()))

@@ -100,13 +100,14 @@ final class Conditions {
       return Optional.of(new Problem("Hibernated", "spec.replicas is 0"));
     }
     if (cluster.isOutOfReach()) {
-      return Optional.of(new Problem("Unreachable", whatIsWrong().orElse(cluster.whyOutOfReach())));
+      return Optional.of(
+          new Problem("Unreachable", firstProblem().orElse(cluster.whyOutOfReach())));
     }
     if (!cluster.hasQuorum()) {
       return Optional.of(
           new Problem(
               cluster.clusterRecord().bootstrapped() ? "NoQuorum" : "Forming",
-              whatIsWrong().orElse(cluster.doing())));
+              firstProblem().orElse(cluster.activity())));
     }
     if (stall != null) {
       return stall();
@@ -116,11 +117,13 @@ final class Conditions {
     }
     boolean whole =
         cluster.healthyVoters() == cluster.voters() && cluster.ownVoters() == settings.replicas();
-    if (whole && cluster.clusterRecord().operation() == null && !cluster.behind().isEmpty()) {
+    if (whole
+        && cluster.clusterRecord().operation() == null
+        && !cluster.outdatedMembers().isEmpty()) {
       return Optional.of(new Problem("OlderTemplate", upToDate().getMessage()));
     }
     if (!whole || cluster.clusterRecord().operation() != null) {
-      return Optional.of(new Problem("Changing", whatIsWrong().orElse(cluster.doing())));
+      return Optional.of(new Problem("Changing", firstProblem().orElse(cluster.activity())));
     }
     if (!cluster.view().encryption().waiting().isEmpty()) {
       return Optional.of(new Problem("NewCertificates", cluster.view().encryption().waiting()));
@@ -132,7 +135,7 @@ final class Conditions {
         .or(stalls::volumeGrows);
   }
 
-  private Optional<String> whatIsWrong() {
+  private Optional<String> firstProblem() {
     return stall().or(() -> members.troubles().findFirst()).map(Problem::message);
   }
 
@@ -144,7 +147,7 @@ final class Conditions {
         : is(
             "Reconciling",
             "Working",
-            step instanceof Step.Done ? notReady().orElseThrow().message() : cluster.doing());
+            step instanceof Step.Done ? notReady().orElseThrow().message() : cluster.activity());
   }
 
   /// True when a user has to fix something.
@@ -168,8 +171,9 @@ final class Conditions {
     }
     if (!cluster.hasQuorum()) {
       return cluster.clusterRecord().bootstrapped()
-          ? isNot("Available", cluster.wasFullyFormed() ? "NoQuorum" : "Forming", cluster.doing())
-          : isNot("Available", "Forming", cluster.doing());
+          ? isNot(
+              "Available", cluster.wasFullyFormed() ? "NoQuorum" : "Forming", cluster.activity())
+          : isNot("Available", "Forming", cluster.activity());
     }
     if (!cluster.wasFullyFormed() && cluster.healthyVoters() < settings.replicas()) {
       return isNot(
@@ -210,11 +214,11 @@ final class Conditions {
       return is(
           "Progressing",
           operation.kind().text(),
-          operation.target() + ": " + operation.reason() + "; current step: " + cluster.doing());
+          operation.target() + ": " + operation.reason() + "; current step: " + cluster.activity());
     }
     return step instanceof Step.Done
         ? isNot("Progressing", "AsDesired", step.reason())
-        : is("Progressing", step instanceof Step.Wait ? "Waiting" : "Working", cluster.doing());
+        : is("Progressing", step instanceof Step.Wait ? "Waiting" : "Working", cluster.activity());
   }
 
   private Condition degraded() {
@@ -227,7 +231,7 @@ final class Conditions {
   }
 
   private Condition upToDate() {
-    List<String> behind = cluster.behind();
+    List<String> behind = cluster.outdatedMembers();
     if (behind.isEmpty()) {
       return is("MembersUpToDate", "SameTemplate", "all Pods match the spec");
     }

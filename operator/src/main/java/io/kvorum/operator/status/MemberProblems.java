@@ -102,7 +102,7 @@ final class MemberProblems {
                 && observed
                     .now()
                     .isBefore(Objects.requireNonNull(operation).startedAt().plus(RESTART_LIMIT))
-            : !cluster.wasFullyFormed() && !isLate(member) && DataSafety.dataIsThere(member);
+            : !cluster.wasFullyFormed() && !isLate(member) && DataSafety.hasData(member);
     return settings.replicas() == 0 || (onItsWay && !hasFailed(member));
   }
 

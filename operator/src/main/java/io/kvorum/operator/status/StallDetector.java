@@ -77,7 +77,7 @@ final class StallDetector {
             && observed.members().isEmpty()
             && !cluster.clusterRecord().bootstrapped();
     return undecided && !observed.existingVolumes().isEmpty()
-        ? Optional.of(new Problem("VolumesExist", cluster.doing()))
+        ? Optional.of(new Problem("VolumesExist", cluster.activity()))
         : Optional.empty();
   }
 
@@ -111,7 +111,7 @@ final class StallDetector {
   /// The operator has no password. It can authenticate only with its client certificate.
   private Optional<Problem> lockedOut() {
     return NOT_ROOT
-        .matcher(cluster.whyOutOfReach() + " " + cluster.doing())
+        .matcher(cluster.whyOutOfReach() + " " + cluster.activity())
         .results()
         .findFirst()
         .map(words ->
@@ -147,7 +147,11 @@ final class StallDetector {
             "the cluster has had no quorum for more than %d minutes: %s"
                 .formatted(
                     PROGRESS_LIMIT.toMinutes(),
-                    members.troubles().findFirst().map(Problem::message).orElse(cluster.doing()))));
+                    members
+                        .troubles()
+                        .findFirst()
+                        .map(Problem::message)
+                        .orElse(cluster.activity()))));
   }
 
   Optional<Problem> volumeGrows() {

@@ -125,7 +125,7 @@ public final class StatusBuilder {
     ClusterRecord.Operation operation = cluster.clusterRecord().operation();
     Step step = cluster.result().step();
     boolean tells = step instanceof Step.Wait || !step.eventReason().isEmpty();
-    return tells || operation == null ? cluster.doing() : operation.reason();
+    return tells || operation == null ? cluster.activity() : operation.reason();
   }
 
   /// The highest feature level that any member has reported. It never decreases, and is kept while

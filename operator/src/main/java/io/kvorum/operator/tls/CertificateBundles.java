@@ -28,10 +28,10 @@ public final class CertificateBundles {
 
   /// How long a result is reused. Secrets are not cached, and reconciliations can be only
   /// milliseconds apart.
-  private static final Duration GOOD_FOR = Duration.ofSeconds(3);
+  private static final Duration CACHE_TTL = Duration.ofSeconds(3);
 
   /// How long a result is reused when there is no fault and no rotation.
-  private static final Duration GOOD_AT_REST_FOR = Duration.ofSeconds(10);
+  private static final Duration STABLE_CACHE_TTL = Duration.ofSeconds(10);
 
   /// How long cert-manager may take before the delay is reported as a fault.
   private static final Duration ISSUING = Duration.ofSeconds(45);
@@ -42,7 +42,7 @@ public final class CertificateBundles {
   private List<Object> subject = List.of();
 
   private Instant since = Instant.EPOCH;
-  private Instant looked = Instant.EPOCH;
+  private Instant lastChecked = Instant.EPOCH;
   private TlsState found = TlsState.NONE;
 
   public CertificateBundles(KubernetesClient client) {
@@ -55,11 +55,11 @@ public final class CertificateBundles {
     List<Object> asked = List.of(settings.uid(), settings.spec(), settings.tlsDefaults());
     if (!asked.equals(subject)) {
       since = now;
-    } else if (Duration.between(looked, now).abs().compareTo(goodFor()) < 0) {
+    } else if (Duration.between(lastChecked, now).abs().compareTo(cacheTtl()) < 0) {
       return found;
     }
     var secrets = new Secrets(client, settings);
-    looked = now;
+    lastChecked = now;
     try {
       found =
           Stream.of(Plane.values())
@@ -77,8 +77,8 @@ public final class CertificateBundles {
     return found;
   }
 
-  private Duration goodFor() {
-    return found.fault().isEmpty() && found.waiting().isEmpty() ? GOOD_AT_REST_FOR : GOOD_FOR;
+  private Duration cacheTtl() {
+    return found.fault().isEmpty() && found.waiting().isEmpty() ? STABLE_CACHE_TTL : CACHE_TTL;
   }
 
   /// One check of one plane.
@@ -115,7 +115,7 @@ public final class CertificateBundles {
       } catch (GeneralSecurityException e) {
         return result(String.valueOf(e.getMessage()), "");
       } catch (KubernetesClientException e) {
-        return result(withAdvice(ApiRejection.words(e).orElseThrow(() -> e)), "");
+        return result(withAdvice(ApiRejection.messageOf(e).orElseThrow(() -> e)), "");
       }
     }
 
@@ -167,7 +167,7 @@ public final class CertificateBundles {
         String words =
             "cert-manager has not issued the certificate yet; see kubectl describe certificate "
                 + source.secret();
-        if (looked.isBefore(since.plus(ISSUING))) {
+        if (lastChecked.isBefore(since.plus(ISSUING))) {
           return words;
         }
         throw new CertificateException(words);
@@ -223,7 +223,7 @@ public final class CertificateBundles {
         throws GeneralSecurityException {
       Certificates app = own("app");
       if (!app.missing().isEmpty() || members.pem("tls.crt").equals(source.pem("tls.crt"))) {
-        app = OperatorCa.of(own("ca"), looked).issue(app, "app", List.of());
+        app = OperatorCa.of(own("ca"), lastChecked).issue(app, "app", List.of());
       }
       secrets.write(app.with("ca.crt", members.pem("ca.crt")));
     }
@@ -241,7 +241,7 @@ public final class CertificateBundles {
         CertManagerRequest.ask(client, settings, plane, spec.issuerRef(), issued.secret());
         return issued;
       }
-      OperatorCa authority = OperatorCa.of(own("ca"), looked);
+      OperatorCa authority = OperatorCa.of(own("ca"), lastChecked);
       secrets.write(authority.own());
       return secrets.write(
           authority.issue(own("members"), plane.commonName(), plane.hosts(settings.naming())));

@@ -73,7 +73,7 @@ final class CertificateCheck {
     return certificate.getNotAfter().toInstant();
   }
 
-  static boolean vouchesFor(X509Certificate authority, Certificates shown) {
+  static boolean isTrustAnchorOf(X509Certificate authority, Certificates shown) {
     try {
       requireTrust(List.of(authority), shown, false);
       return true;

@@ -43,7 +43,7 @@ record Handshakes(Plane plane, List<Pod> pods) implements Rotation.Evidence {
           (JdkSslContext)
               SslContextBuilder.forClient()
                   .sslProvider(SslProvider.JDK)
-                  .trustManager(Trust.inEverybody(_ -> {}))
+                  .trustManager(Trust.anyCertificate(_ -> {}))
                   .keyManager(own.privateKey(), own.chain("tls.crt"))
                   .build();
       return pods.stream()

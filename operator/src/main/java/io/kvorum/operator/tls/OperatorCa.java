@@ -16,8 +16,8 @@ import javax.security.auth.x500.X500Principal;
 /// renewed after two thirds of their lifetime.
 record OperatorCa(Certificates own, Instant now) {
 
-  private static final Duration AUTHORITY_LIFE = Duration.ofDays(3_650);
-  private static final Duration LEAF_LIFE = Duration.ofDays(90);
+  private static final Duration CA_VALIDITY = Duration.ofDays(3_650);
+  private static final Duration LEAF_VALIDITY = Duration.ofDays(90);
 
   /// How far a node's clock may be behind the operator's.
   private static final Duration SKEW = Duration.ofHours(1);
@@ -46,7 +46,7 @@ record OperatorCa(Certificates own, Instant now) {
         new CertificateIssuer(name, keys.getPrivate())
             .authority(
                 new CertificateIssuer.Subject(
-                    name, keys.getPublic(), now.minus(SKEW), now.plus(AUTHORITY_LIFE)));
+                    name, keys.getPublic(), now.minus(SKEW), now.plus(CA_VALIDITY)));
     return new OperatorCa(filled(stored, certificate, keys, certificate), now);
   }
 
@@ -68,7 +68,7 @@ record OperatorCa(Certificates own, Instant now) {
             new X500Principal("CN=" + commonName),
             keys.getPublic(),
             now.minus(SKEW),
-            now.plus(LEAF_LIFE));
+            now.plus(LEAF_VALIDITY));
     return filled(stored, issuer.leaf(subject, hosts), keys, own.pem("tls.crt"));
   }
 

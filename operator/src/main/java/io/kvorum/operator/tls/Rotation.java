@@ -43,8 +43,8 @@ record Rotation(Certificates bundle, String waiting) {
       boolean sameAuthority =
           trusted.stream()
               .allMatch(each ->
-                  CertificateCheck.vouchesFor(each, bundle)
-                      == CertificateCheck.vouchesFor(each, source));
+                  CertificateCheck.isTrustAnchorOf(each, bundle)
+                      == CertificateCheck.isTrustAnchorOf(each, source));
       List<String> behind = sameAuthority ? List.of() : members.notAccepting(source);
       return behind.isEmpty()
           ? new Rotation(

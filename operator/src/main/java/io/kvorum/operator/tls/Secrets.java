@@ -75,7 +75,7 @@ public final class Secrets {
   Certificates write(Certificates wanted) throws CertificateException {
     Optional<Secret> there = get(wanted.secret());
     Optional<ObjectMeta> current =
-        there.filter(each -> Labels.areWhole(settings, each)).map(Secret::getMetadata);
+        there.filter(each -> Labels.hasClusterLabels(settings, each)).map(Secret::getMetadata);
     if (readOwn(wanted.secret()).equals(wanted) && current.isPresent()) {
       return wanted;
     }

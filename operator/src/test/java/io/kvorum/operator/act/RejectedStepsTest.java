@@ -16,7 +16,7 @@ final class RejectedStepsTest {
 
   private Map<Step, String> after(int times, StepOutcome outcome) {
     for (int i = 0; i < times; i++) {
-      refusals.note(STEP, outcome, Instant.EPOCH);
+      refusals.record(STEP, outcome, Instant.EPOCH);
     }
     return refusals.at(Instant.EPOCH);
   }

@@ -35,8 +35,8 @@ final class OpenShiftTest {
     server.expect().withPath("/apis").andReturn(403, "").always();
 
     var openShift = new OpenShift(client);
-    assertThatThrownBy(openShift::isHere).isInstanceOf(KubernetesClientException.class);
-    assertThat(openShift.isHere()).isEqualTo(here);
-    assertThat(openShift.isHere()).isEqualTo(here);
+    assertThatThrownBy(openShift::isDetected).isInstanceOf(KubernetesClientException.class);
+    assertThat(openShift.isDetected()).isEqualTo(here);
+    assertThat(openShift.isDetected()).isEqualTo(here);
   }
 }

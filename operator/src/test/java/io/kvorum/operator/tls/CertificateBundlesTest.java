@@ -111,7 +111,8 @@ final class CertificateBundlesTest {
       Certificates app = read("demo-client-app");
       Trust.in(members.chain("ca.crt"), _ -> {})
           .checkClientTrusted(app.chain("tls.crt").toArray(X509Certificate[]::new), "EC");
-      assertThat(app.chain("ca.crt")).anyMatch(each -> CertificateCheck.vouchesFor(each, members));
+      assertThat(app.chain("ca.crt"))
+          .anyMatch(each -> CertificateCheck.isTrustAnchorOf(each, members));
     }
     assertThat(read("demo-client-app").chain("ca.crt"))
         .doesNotContainAnyElementsOf(first.chain("ca.crt"));
@@ -201,7 +202,7 @@ final class CertificateBundlesTest {
 
     assertThat(keep("null", 0).usable()).isTrue();
     assertThat(read(BUNDLE).chain("ca.crt")).doesNotContain(old);
-    assertThat(CertificateCheck.vouchesFor(old, read(BUNDLE))).isTrue();
+    assertThat(CertificateCheck.isTrustAnchorOf(old, read(BUNDLE))).isTrue();
   }
 
   @Test

@@ -90,7 +90,7 @@ final class RotationTest {
     private static boolean accepts(Certificates own, Certificates shown) {
       try {
         return own.chain("ca.crt").stream()
-            .anyMatch(each -> CertificateCheck.vouchesFor(each, shown));
+            .anyMatch(each -> CertificateCheck.isTrustAnchorOf(each, shown));
       } catch (CertificateException e) {
         throw new AssertionError(e);
       }

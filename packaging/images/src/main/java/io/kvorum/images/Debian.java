@@ -25,7 +25,7 @@ final class Debian {
   /// Debian 13, the first with Java 25.
   private static final String RELEASE = "trixie";
 
-  private static final int PATIENCE_MILLIS = (int) Duration.ofMinutes(5).toMillis();
+  private static final int TIMEOUT_MILLIS = (int) Duration.ofMinutes(5).toMillis();
 
   /// A package's paragraph in the index of an archive.
   private record Listing(String archive, String paragraph) {
@@ -120,8 +120,8 @@ final class Debian {
 
   private static InputStream open(String url) throws IOException {
     URLConnection connection = URI.create(url).toURL().openConnection();
-    connection.setConnectTimeout(PATIENCE_MILLIS);
-    connection.setReadTimeout(PATIENCE_MILLIS);
+    connection.setConnectTimeout(TIMEOUT_MILLIS);
+    connection.setReadTimeout(TIMEOUT_MILLIS);
     return new BufferedInputStream(connection.getInputStream());
   }
 

@@ -150,12 +150,12 @@ final class KubernetesLibrary implements CelCompilerLibrary, CelRuntimeLibrary {
 
   private static List<Object> sorted(List<?> list) {
     var sorted = new ArrayList<Object>(list);
-    Collections.sort(sorted, KubernetesLibrary.naturally());
+    Collections.sort(sorted, KubernetesLibrary.naturalOrder());
     return sorted;
   }
 
   @SuppressWarnings("unchecked")
-  private static Comparator<Object> naturally() {
+  private static Comparator<Object> naturalOrder() {
     return (a, b) -> ((Comparable<Object>) a).compareTo(b);
   }
 

@@ -40,14 +40,14 @@ final class ContainerLogs implements PodLogs {
       return List.of();
     }
     try (Stream<Path> files = Files.list(folder)) {
-      return files.sorted(Comparator.comparingInt(ContainerLogs::life).reversed()).toList();
+      return files.sorted(Comparator.comparingInt(ContainerLogs::restartCount).reversed()).toList();
     } catch (IOException e) {
       throw new UncheckedIOException("cannot list the logs in " + folder, e);
     }
   }
 
   /// `3.log` is the output of the process after the third restart.
-  private static int life(Path file) {
+  private static int restartCount(Path file) {
     return Integer.parseInt(file.getFileName().toString().replaceFirst("\\..*", ""));
   }
 

@@ -18,10 +18,10 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class FolderLock implements AutoCloseable {
 
   /// Another process already uses the directory.
-  public static final class Taken extends RuntimeException {
+  public static final class AlreadyLocked extends RuntimeException {
     private final long pid;
 
-    Taken(Path file, long pid) {
+    AlreadyLocked(Path file, long pid) {
       super("process " + pid + " holds " + file);
       this.pid = pid;
     }
@@ -33,7 +33,7 @@ public final class FolderLock implements AutoCloseable {
 
   /// The files that this process has locked. Closing a second channel on one would release its
   /// lock.
-  private static final Set<Path> HELD_HERE = ConcurrentHashMap.newKeySet();
+  private static final Set<Path> HELD_BY_THIS_PROCESS = ConcurrentHashMap.newKeySet();
 
   private final Path file;
   private final FileChannel channel;
@@ -44,8 +44,8 @@ public final class FolderLock implements AutoCloseable {
   }
 
   static FolderLock take(Path file) {
-    if (!HELD_HERE.add(file)) {
-      throw new Taken(file, ProcessHandle.current().pid());
+    if (!HELD_BY_THIS_PROCESS.add(file)) {
+      throw new AlreadyLocked(file, ProcessHandle.current().pid());
     }
     try {
       FileChannel channel =
@@ -57,8 +57,8 @@ public final class FolderLock implements AutoCloseable {
         return new FolderLock(file, channel);
       }
       channel.close();
-      HELD_HERE.remove(file);
-      throw new Taken(file, pid(file));
+      HELD_BY_THIS_PROCESS.remove(file);
+      throw new AlreadyLocked(file, pid(file));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot lock " + file, e);
     }
@@ -69,7 +69,7 @@ public final class FolderLock implements AutoCloseable {
     if (!Files.exists(file)) {
       return OptionalLong.empty();
     }
-    if (HELD_HERE.contains(file)) {
+    if (HELD_BY_THIS_PROCESS.contains(file)) {
       return OptionalLong.of(ProcessHandle.current().pid());
     }
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
@@ -94,7 +94,7 @@ public final class FolderLock implements AutoCloseable {
     try {
       channel.truncate(0);
       channel.close();
-      HELD_HERE.remove(file);
+      HELD_BY_THIS_PROCESS.remove(file);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot release the lock of the state directory", e);
     }

@@ -68,7 +68,7 @@ public final class LocalKube implements AutoCloseable {
         new ResourceApi(
             store, (namespace, name) -> addresses.of("services/" + namespace, name, ""));
     this.tokens = new BearerTokens(store, folder.server("token.key"));
-    furnish();
+    createDefaultObjects();
     forgetReadiness();
     ServingCertificate certificate = ServingCertificate.open(folder.server("certificate.p12"));
     this.server =
@@ -92,7 +92,7 @@ public final class LocalKube implements AutoCloseable {
   }
 
   /// Creates the objects that every cluster starts with.
-  private void furnish() {
+  private void createDefaultObjects() {
     for (String namespace : List.of("default", "kube-system", "kube-public")) {
       createIfAbsent("namespaces", Json.object(), namespace);
     }

@@ -25,7 +25,7 @@ final class EndpointsController implements Controller {
     for (ObjectNode service : objects.all("services")) {
       JsonNode selector = Json.at(service, "spec", "selector");
       if (selector != null && !selector.isEmpty() && !ControllerClient.ending(service)) {
-        List<ObjectNode> pods = behind(service, selector);
+        List<ObjectNode> pods = podsOf(service, selector);
         put("endpoints", service, ControllerClient.name(service), endpoints(service, pods));
         put(SLICES, service, ControllerClient.name(service), slice(service, pods));
       }
@@ -33,7 +33,7 @@ final class EndpointsController implements Controller {
     return NO_HURRY;
   }
 
-  private List<ObjectNode> behind(ObjectNode service, JsonNode selector) {
+  private List<ObjectNode> podsOf(ObjectNode service, JsonNode selector) {
     Selector labels = Selector.ofLabels(selector);
     return objects.in("pods", ControllerClient.namespace(service)).stream()
         .filter(labels::selects)

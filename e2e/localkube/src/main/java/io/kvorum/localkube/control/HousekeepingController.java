@@ -12,7 +12,7 @@ import java.time.Instant;
 final class HousekeepingController implements Controller {
 
   /// Kubernetes keeps events for an hour, too.
-  private static final Duration EVENT_LIFE = Duration.ofHours(1);
+  private static final Duration EVENT_TTL = Duration.ofHours(1);
 
   private static final Duration BETWEEN_EXPIRIES = Duration.ofMinutes(1);
 
@@ -89,7 +89,7 @@ final class HousekeepingController implements Controller {
   private void expire(ObjectNode event) {
     String seen = Json.text(event, "lastTimestamp");
     String at = seen.isEmpty() ? Json.text(event, "metadata", "creationTimestamp") : seen;
-    if (Duration.between(Instant.parse(at), Instant.now()).compareTo(EVENT_LIFE) > 0) {
+    if (Duration.between(Instant.parse(at), Instant.now()).compareTo(EVENT_TTL) > 0) {
       objects.delete(
           objects.api().type("events"), event, DeleteOptions.now(ControllerClient.uid(event)));
     }

@@ -69,13 +69,13 @@ final class ReplicaSetController implements Controller {
       objects.create("pods", pod(set));
     }
     pods.stream()
-        .sorted(Comparator.comparing(ReplicaSetController::worth))
+        .sorted(Comparator.comparing(ReplicaSetController::scaleDownKey))
         .limit(Math.max(0, pods.size() - wanted))
         .forEach(pod -> objects.delete(objects.api().type("pods"), pod, Propagation.BACKGROUND));
   }
 
   /// The sort key for scaling down: unscheduled Pods first, then unready ones, then the youngest.
-  private static String worth(ObjectNode pod) {
+  private static String scaleDownKey(ObjectNode pod) {
     String placed = Json.text(pod, "spec", "nodeName").isEmpty() ? "0" : "1";
     String ready = Json.condition(pod, "Ready") ? "1" : "0";
     String age = Json.text(pod, "metadata", "creationTimestamp");

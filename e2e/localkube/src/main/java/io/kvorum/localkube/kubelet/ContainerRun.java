@@ -28,7 +28,7 @@ final class ContainerRun {
 
   /// Probes per period while a container is starting. Kubernetes probes once per period, which is
   /// slow when a user is waiting.
-  private static final int HASTE = 10;
+  private static final int FAST_PROBES_PER_PERIOD = 10;
 
   private static final int SIGKILL_EXIT = 137;
 
@@ -44,11 +44,11 @@ final class ContainerRun {
   ///
   /// @param wake wakes the Pod's worker
   /// @param warn records a Warning event, given its reason and message
-  record Surroundings(
+  record Dependencies(
       String processName, Processes processes, Runnable wake, BiConsumer<String, String> warn) {}
 
   private final JsonNode container;
-  private final Surroundings around;
+  private final Dependencies around;
   private State state = new Waiting("ContainerCreating", "");
   private @Nullable Ended last;
   private int restarts;
@@ -59,7 +59,7 @@ final class ContainerRun {
   private volatile boolean ready;
 
   /// `before` is the container's status from a previous run of the kubelet, if any.
-  ContainerRun(JsonNode container, @Nullable JsonNode before, Surroundings around) {
+  ContainerRun(JsonNode container, @Nullable JsonNode before, Dependencies around) {
     this.container = container;
     this.around = around;
     if (Json.has(before, "state", "running") || Json.has(before, "state", "terminated")) {
@@ -105,7 +105,7 @@ final class ContainerRun {
   }
 
   /// The restart count of the next process.
-  int nextLife() {
+  int nextRestartCount() {
     return last != null || state instanceof Ended ? restarts + 1 : restarts;
   }
 
@@ -176,7 +176,8 @@ final class ContainerRun {
         .name("probe-" + around.processName())
         .start(() -> {
           if (startup.isPresent()
-              && !new Watch(stop, startup.get(), "Startup", HASTE).untilSuccess(process)) {
+              && !new Watch(stop, startup.get(), "Startup", FAST_PROBES_PER_PERIOD)
+                  .untilSuccess(process)) {
             return;
           }
           started = true;
@@ -184,7 +185,8 @@ final class ContainerRun {
           around.wake().run();
           readiness.ifPresent(probe ->
               Thread.ofVirtual()
-                  .start(() -> new Watch(stop, probe, "Readiness", HASTE).keepReady()));
+                  .start(() ->
+                      new Watch(stop, probe, "Readiness", FAST_PROBES_PER_PERIOD).keepReady()));
           liveness.ifPresent(probe -> new Watch(stop, probe, "Liveness", 1).keepAlive(process));
         });
   }
@@ -194,15 +196,15 @@ final class ContainerRun {
     private final CountDownLatch stop;
     private final Probe probe;
     private final String kind;
-    private int looksPerPeriod;
+    private int probesPerPeriod;
     private int successes;
     private int failures;
 
-    Watch(CountDownLatch stop, Probe probe, String kind, int looksPerPeriod) {
+    Watch(CountDownLatch stop, Probe probe, String kind, int probesPerPeriod) {
       this.stop = stop;
       this.probe = probe;
       this.kind = kind;
-      this.looksPerPeriod = looksPerPeriod;
+      this.probesPerPeriod = probesPerPeriod;
     }
 
     private boolean awaitFirstTurn() {
@@ -210,7 +212,7 @@ final class ContainerRun {
     }
 
     private boolean awaitNextTurn() {
-      return awaitTurn(probe.periodSeconds() * 1_000L / looksPerPeriod);
+      return awaitTurn(probe.periodSeconds() * 1_000L / probesPerPeriod);
     }
 
     /// Waits until the next probe is due. Returns false if the process has exited.
@@ -233,7 +235,7 @@ final class ContainerRun {
     }
 
     private int mostFailures() {
-      return probe.failureThreshold() * looksPerPeriod;
+      return probe.failureThreshold() * probesPerPeriod;
     }
 
     boolean untilSuccess(Process process) {
@@ -260,7 +262,7 @@ final class ContainerRun {
           ready = false;
         }
         if (ready != before) {
-          looksPerPeriod = ready ? 1 : HASTE;
+          probesPerPeriod = ready ? 1 : FAST_PROBES_PER_PERIOD;
           around.wake().run();
         }
       }

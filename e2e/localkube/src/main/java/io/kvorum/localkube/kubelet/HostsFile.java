@@ -47,7 +47,7 @@ final class HostsFile {
       }
     }
     for (ObjectNode service : services) {
-      for (ObjectNode pod : behind(service, pods)) {
+      for (ObjectNode pod : podsOf(service, pods)) {
         line(text, address(pod), Json.text(service, "metadata", "name"), namespace(service));
       }
     }
@@ -56,7 +56,7 @@ final class HostsFile {
     }
   }
 
-  private static List<ObjectNode> behind(ObjectNode service, List<ObjectNode> pods) {
+  private static List<ObjectNode> podsOf(ObjectNode service, List<ObjectNode> pods) {
     List<Map.Entry<String, JsonNode>> selector = Json.fields(service, "spec", "selector");
     boolean unready = Json.flag(service, "spec", "publishNotReadyAddresses");
     var found = new ArrayList<ObjectNode>();

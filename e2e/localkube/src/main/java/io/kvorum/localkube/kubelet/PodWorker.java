@@ -84,7 +84,7 @@ final class PodWorker {
           new ContainerRun(
               container,
               before,
-              new ContainerRun.Surroundings(
+              new ContainerRun.Dependencies(
                   uid + "-" + containerName, site.processes(), this::wake, this::warn)));
     }
     return List.copyOf(runs);
@@ -347,7 +347,7 @@ final class PodWorker {
         line,
         mounted ? site.hosts().path() : null,
         site.stateFolder().resolve("pods").resolve(uid),
-        log(namespace, name, uid, run.name(), run.nextLife()));
+        log(namespace, name, uid, run.name(), run.nextRestartCount()));
   }
 
   /// The log file of one run of a container, relative to the state directory.

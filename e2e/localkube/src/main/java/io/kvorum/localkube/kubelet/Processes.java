@@ -27,7 +27,7 @@ public final class Processes implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Processes.class);
 
-  private static final long KILL_PATIENCE_SECONDS = 10;
+  private static final long KILL_TIMEOUT_SECONDS = 10;
 
   private final Path pids;
   private final Path work;
@@ -150,7 +150,7 @@ public final class Processes implements AutoCloseable {
         .map(process -> {
           process.destroyForcibly();
           try {
-            process.onExit().get(KILL_PATIENCE_SECONDS, TimeUnit.SECONDS);
+            process.onExit().get(KILL_TIMEOUT_SECONDS, TimeUnit.SECONDS);
           } catch (Exception e) {
             throw new IllegalStateException("process " + pid + " did not exit after SIGKILL", e);
           }

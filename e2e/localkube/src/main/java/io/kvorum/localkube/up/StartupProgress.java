@@ -23,7 +23,7 @@ public final class StartupProgress {
   private final Installation installation;
   private final PrintWriter out;
   private final long start = System.nanoTime();
-  private final Set<String> told = new LinkedHashSet<>();
+  private final Set<String> reported = new LinkedHashSet<>();
 
   public StartupProgress(LocalKube kubernetes, Installation installation, PrintWriter out) {
     this.kubernetes = kubernetes;
@@ -42,7 +42,7 @@ public final class StartupProgress {
     long end = System.nanoTime() + bound.toNanos();
     try (StoreWatch watch = kubernetes.api().changes(key -> !key.resource().startsWith("leases"))) {
       while (true) {
-        tell();
+        report();
         if (condition.getAsBoolean()) {
           return true;
         }
@@ -57,13 +57,13 @@ public final class StartupProgress {
     }
   }
 
-  private void tell() {
+  private void report() {
     for (ObjectNode pod : installation.operatorPods()) {
-      tellPod("operator", pod);
+      reportPod("operator", pod);
     }
     for (ObjectNode cluster : installation.clusters()) {
       for (ObjectNode pod : installation.members(cluster)) {
-        tellPod(Json.text(pod, "metadata", "name"), pod);
+        reportPod(Json.text(pod, "metadata", "name"), pod);
       }
       if (installation.settled(cluster)) {
         once(
@@ -75,7 +75,7 @@ public final class StartupProgress {
     }
   }
 
-  private void tellPod(String name, ObjectNode pod) {
+  private void reportPod(String name, ObjectNode pod) {
     String uid = Json.text(pod, "metadata", "uid");
     if (Json.condition(pod, "Ready")) {
       once(name + " is ready", uid);
@@ -91,7 +91,7 @@ public final class StartupProgress {
   }
 
   private void once(String what, String... about) {
-    if (told.add(what + List.of(about))) {
+    if (reported.add(what + List.of(about))) {
       say(what);
     }
   }

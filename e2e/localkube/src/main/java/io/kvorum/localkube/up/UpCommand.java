@@ -126,7 +126,7 @@ public final class UpCommand implements Callable<Integer> {
     try {
       kubernetes =
           new LocalKube(new LocalKube.Options(folder.root(), port, root.resolve("kvorum"), nodes));
-    } catch (FolderLock.Taken e) {
+    } catch (FolderLock.AlreadyLocked e) {
       return taken(folder, e.pid());
     } catch (BindException e) {
       spec.commandLine()

@@ -28,7 +28,7 @@ final class Container implements AutoCloseable {
   /// What runc needs and the volume go into `folder`.
   Container(UnpackedImage image, Path folder) throws IOException {
     if (!Files.getAttribute(folder, "unix:uid").equals(0)) {
-      Program.leaveOut("only root starts containers");
+      Program.skipTest("only root starts containers");
     }
     this.image = image;
     this.folder = folder;

@@ -87,7 +87,7 @@ final class DebianPackageTest {
   @Test
   void packageIsInstalled_upgraded_removed_andPurged() throws IOException {
     if (!printed("id", "-u").strip().equals("0")) {
-      Program.leaveOut("only root installs packages");
+      Program.skipTest("only root installs packages");
     }
     Path root = emptyRoot();
     dpkg(root, "-i", built().toString());

@@ -57,8 +57,8 @@ public final class ProxyLauncher {
     var asked = new CompletableFuture<Integer>();
     Signals.listen(signal -> ProcessExit.onStopSignal(asked.complete(signal), signal));
     try (AutoCloseable _ = start(config)) {
-      SystemdNotify.tellReady();
-      Signals.tell(asked.join());
+      SystemdNotify.notifyReady();
+      Signals.logReceived(asked.join());
     } catch (StartFailure e) {
       log.atError().addKeyValue("exit-code", e.exitCode().code()).log(e.getMessage());
       return e.exitCode();

@@ -48,7 +48,7 @@ public final class Main {
   }
 
   private static ExitCode run(List<String> arguments) {
-    if (ProxyConfigReader.concerns(arguments)) {
+    if (ProxyConfigReader.handles(arguments)) {
       return ProxyLauncher.run(arguments);
     }
     return !arguments.isEmpty() && arguments.getFirst().equals(RestoreCommand.NAME)

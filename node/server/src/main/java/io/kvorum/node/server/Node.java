@@ -96,11 +96,11 @@ final class Node {
       }
       return config.proxy().mode() == V2ProxyConfig.Mode.OFF ? takePart() : forward(founders());
     } catch (StartFailure e) {
-      return lastWords(e.exitCode(), e.getMessage(), null);
+      return logExitReason(e.exitCode(), e.getMessage(), null);
     } catch (IOException e) {
-      return lastWords(ExitCode.DISK_FAILED, "the disk failed", e);
+      return logExitReason(ExitCode.DISK_FAILED, "the disk failed", e);
     } catch (RuntimeException | Error e) {
-      return lastWords(e);
+      return logExitReason(e);
     }
   }
 
@@ -148,10 +148,10 @@ final class Node {
     try (V2Proxy _ =
         V2Proxy.start(
             config, peerUrls, tls.clients(), (url, millis) -> memberUrls(url, tls, millis))) {
-      SystemdNotify.tellReady();
+      SystemdNotify.notifyReady();
       return switch (awaitEnd()) {
         case End.Asked(int signal) -> {
-          Signals.tell(signal);
+          Signals.logReceived(signal);
           yield ExitCode.GRACEFUL;
         }
         case End.Stopped(StopReason reason) -> exitCode(reason);
@@ -242,8 +242,8 @@ final class Node {
     }
 
     @Override
-    public void tellFounding(long clusterId) {
-      port.tellFounding(clusterId);
+    public void announceBootstrap(long clusterId) {
+      port.announceBootstrap(clusterId);
     }
 
     @Override
@@ -259,7 +259,7 @@ final class Node {
   private ExitCode await(Member member) {
     return switch (awaitEnd()) {
       case End.Asked(int signal) -> {
-        Signals.tell(signal);
+        Signals.logReceived(signal);
         member.close(true);
         log.info("closed etcd server");
         yield ExitCode.GRACEFUL;
@@ -280,31 +280,32 @@ final class Node {
   private static ExitCode exitCode(StopReason reason) {
     return switch (reason) {
       case StopReason.Removed() ->
-          lastWords(ExitCode.REMOVED, "this member was removed from its cluster", null);
+          logExitReason(ExitCode.REMOVED, "this member was removed from its cluster", null);
       case StopReason.DiskFailed(Throwable cause) ->
-          lastWords(ExitCode.DISK_FAILED, "the disk failed: " + cause.getMessage(), cause);
+          logExitReason(ExitCode.DISK_FAILED, "the disk failed: " + cause.getMessage(), cause);
       case StopReason.Damaged(Throwable cause) ->
-          lastWords(
+          logExitReason(
               StopReasons.isOfTheLog(cause) ? ExitCode.DAMAGED_LOG : ExitCode.DAMAGED_STATE,
               "the write-ahead log or the state database is damaged: " + cause.getMessage(),
               cause);
       case StopReason.Newer(Throwable cause) ->
-          lastWords(ExitCode.NEWER_DATA, "a newer version is needed: " + cause.getMessage(), null);
+          logExitReason(
+              ExitCode.NEWER_DATA, "a newer version is needed: " + cause.getMessage(), null);
       case StopReason.Defect(StartFailure known) ->
-          lastWords(known.exitCode(), known.getMessage(), null);
-      case StopReason.Defect(Throwable cause) -> lastWords(cause);
+          logExitReason(known.exitCode(), known.getMessage(), null);
+      case StopReason.Defect(Throwable cause) -> logExitReason(cause);
     };
   }
 
-  private static ExitCode lastWords(Throwable unexpected) {
+  private static ExitCode logExitReason(Throwable unexpected) {
     return StopReasons.ofInstallation(unexpected)
-        .map(known -> lastWords(known.exitCode(), known.getMessage(), null))
-        .orElseGet(() -> lastWords(ExitCode.INTERNAL, "a bug in Kvorum", unexpected));
+        .map(known -> logExitReason(known.exitCode(), known.getMessage(), null))
+        .orElseGet(() -> logExitReason(ExitCode.INTERNAL, "a bug in Kvorum", unexpected));
   }
 
   /// Logs one line that says why the run ends and what to do. It also sets an exit deadline, so
   /// that nothing can block the exit, not even a stalled log reader.
-  private static ExitCode lastWords(
+  private static ExitCode logExitReason(
       ExitCode code, @Nullable String why, @Nullable Throwable cause) {
     ProcessExit.atLatest(code);
     Logs.silenceLibraries();

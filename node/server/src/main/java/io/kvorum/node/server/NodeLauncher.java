@@ -64,7 +64,7 @@ final class NodeLauncher {
   private static void onSignal(Node node, int signal) {
     ProcessExit.onStopSignal(node.stop(signal), signal);
     if (node.isStarting()) {
-      Signals.tell(signal);
+      Signals.logReceived(signal);
       ProcessExit.now(ExitCode.GRACEFUL.code());
     }
   }

@@ -24,7 +24,7 @@ final class RecordingFront implements ClientFront {
   public void open(List<ServerServiceDefinition> services, HttpPages v2, LocalStatus status) {
     directory.recordFormed();
     front.open(services, v2, status);
-    SystemdNotify.tellReady();
+    SystemdNotify.notifyReady();
   }
 
   @Override

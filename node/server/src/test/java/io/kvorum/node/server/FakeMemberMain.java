@@ -103,9 +103,9 @@ public final class FakeMemberMain {
     }
 
     @Override
-    public Standing standing() {
+    public Summary currentStatus() {
       var identity = config.identity();
-      return new Standing(
+      return new Summary(
           identity.clusterId(),
           identity.memberId(),
           identity.memberId(),

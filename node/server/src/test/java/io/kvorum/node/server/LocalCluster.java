@@ -261,7 +261,7 @@ public final class LocalCluster implements AutoCloseable {
 
     boolean leads() {
       Member running = member;
-      return running != null && running.status().standing().leader();
+      return running != null && running.status().currentStatus().leader();
     }
 
     LocalStatus status() {

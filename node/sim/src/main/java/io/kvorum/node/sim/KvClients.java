@@ -23,25 +23,25 @@ import org.jspecify.annotations.Nullable;
 
 /// The clients that write and read keys, and the history of their requests and responses.
 final class KvClients {
-  private final Simulation world;
+  private final Simulation simulation;
   private final List<ClientOperation> history = new ArrayList<>();
   private final Map<Long, Call> waiting = new TreeMap<>();
   private final long[] lastSeen = new long[SimulationPlan.KEYS];
   private long moment;
   private int ended;
 
-  KvClients(Simulation world) {
-    this.world = world;
+  KvClients(Simulation simulation) {
+    this.simulation = simulation;
   }
 
   /// A pending operation on one member.
   static final class Call implements Caller {
-    private final SimulatedProcess life;
+    private final SimulatedProcess process;
     private final long id;
     private final ClientOperation operation;
 
-    Call(SimulatedProcess life, long id, ClientOperation operation) {
-      this.life = life;
+    Call(SimulatedProcess process, long id, ClientOperation operation) {
+      this.process = process;
       this.id = id;
       this.operation = operation;
     }
@@ -64,17 +64,18 @@ final class KvClients {
     return Bytes.utf8(Long.toString(value));
   }
 
-  ClientOperation put(SimulatedProcess life, int key, long value) {
-    return propose(life, key, new ClientOperation.Request.Put(value));
+  ClientOperation put(SimulatedProcess process, int key, long value) {
+    return propose(process, key, new ClientOperation.Request.Put(value));
   }
 
-  ClientOperation compareAndSet(SimulatedProcess life, int key, long value) {
-    return propose(life, key, new ClientOperation.Request.CompareAndSet(lastSeen[key], value));
+  ClientOperation compareAndSet(SimulatedProcess process, int key, long value) {
+    return propose(process, key, new ClientOperation.Request.CompareAndSet(lastSeen[key], value));
   }
 
-  private ClientOperation propose(SimulatedProcess life, int key, ClientOperation.Request request) {
+  private ClientOperation propose(
+      SimulatedProcess process, int key, ClientOperation.Request request) {
     ClientOperation operation = begin(key, request);
-    submit(life, operation);
+    submit(process, operation);
     return operation;
   }
 
@@ -84,12 +85,12 @@ final class KvClients {
     return operation;
   }
 
-  private void submit(SimulatedProcess life, ClientOperation operation) {
-    long id = life.ids.next();
-    var call = new Call(life, id, operation);
+  private void submit(SimulatedProcess process, ClientOperation operation) {
+    long id = process.ids.next();
+    var call = new Call(process, id, operation);
     waiting.put(id, call);
-    world.timeline.add("client", "asks member", life.machine.id, operation);
-    life.accept(Request.Proposal.of(id, CommandCodec.encode(id, command(operation)), call));
+    simulation.timeline.add("client", "asks member", process.machine.id, operation);
+    process.accept(Request.Proposal.of(id, CommandCodec.encode(id, command(operation)), call));
   }
 
   private static Command command(ClientOperation operation) {
@@ -113,26 +114,26 @@ final class KvClients {
             key, Bytes.EMPTY, Compare.Target.VALUE, Compare.Result.EQUAL, 0, text(expected));
   }
 
-  ClientOperation get(SimulatedProcess life, int key) {
+  ClientOperation get(SimulatedProcess process, int key) {
     ClientOperation operation = begin(key, new ClientOperation.Request.Get());
-    long id = life.ids.next();
-    var call = new Call(life, id, operation);
+    long id = process.ids.next();
+    var call = new Call(process, id, operation);
     waiting.put(id, call);
-    boolean unasked = world.bug == PlantedBug.READS_WITHOUT_ROUND && life.isLeader();
-    if (unasked || life.readsAlone()) {
+    boolean unasked = simulation.bug == PlantedBug.READS_WITHOUT_ROUND && process.isLeader();
+    if (unasked || process.readsAlone()) {
       answered(call, new Answer.ReadReady());
     } else {
-      life.accept(new Request.Read(call));
+      process.accept(new Request.Read(call));
     }
     return operation;
   }
 
   /// The process that handled these calls has died, so their outcome is unknown.
-  void lost(SimulatedProcess life) {
+  void lost(SimulatedProcess process) {
     waiting.values().stream()
-        .filter(call -> call.life == life)
+        .filter(call -> call.process == process)
         .forEach(call -> call.operation.giveUp());
-    waiting.values().removeIf(call -> call.life == life);
+    waiting.values().removeIf(call -> call.process == process);
   }
 
   /// The planted bug: acknowledges entries as soon as they are in the leader's log.
@@ -153,16 +154,17 @@ final class KvClients {
   void answered(Call call, Answer answer) {
     boolean first = waiting.remove(call.id) != null;
     if (!first) {
-      Invariant.check(world.bug != PlantedBug.NONE, "a call is answered once", call.operation);
+      Invariant.check(simulation.bug != PlantedBug.NONE, "a call is answered once", call.operation);
       return;
     }
-    world.timeline.add("client", "hears from member", call.life.machine.id, answer);
+    simulation.timeline.add("client", "hears from member", call.process.machine.id, answer);
     switch (answer) {
       case Answer.Applied(Outcome outcome) -> applied(call.operation, outcome);
       case Answer.ReadReady _ ->
           end(
               call.operation,
-              new ClientOperation.Result.Seen(read(call.life.state().view(), call.operation.key)));
+              new ClientOperation.Result.Seen(
+                  read(call.process.state().view(), call.operation.key)));
       case Answer.TooManyRequests _, Answer.NeverProposed _, Answer.NotLeader _ ->
           end(call.operation, new ClientOperation.Result.Refused());
       case Answer.TimedOut _, Answer.Stopped _ -> unknown(call);
@@ -176,9 +178,9 @@ final class KvClients {
   }
 
   private void unknown(Call call) {
-    boolean repeats = world.bug == PlantedBug.REPEATS_COMMANDS_OF_UNKNOWN_FATE;
+    boolean repeats = simulation.bug == PlantedBug.REPEATS_COMMANDS_OF_UNKNOWN_FATE;
     if (repeats && !(call.operation.request instanceof ClientOperation.Request.Get)) {
-      submit(call.life, call.operation);
+      submit(call.process, call.operation);
     } else {
       call.operation.giveUp();
     }
@@ -198,7 +200,7 @@ final class KvClients {
   }
 
   private void done(ClientOperation operation, long revision) {
-    world.oracle.acknowledged(revision, key(operation.key), text(written(operation)));
+    simulation.oracle.acknowledged(revision, key(operation.key), text(written(operation)));
     end(operation, new ClientOperation.Result.Done());
   }
 

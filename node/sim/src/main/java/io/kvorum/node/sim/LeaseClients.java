@@ -38,7 +38,7 @@ final class LeaseClients {
   /// How long a deposed leader may renew leases after its successor has started their clocks.
   private static final long TWO_LEADERS = 8L * Simulation.TICK;
 
-  private final Simulation world;
+  private final Simulation simulation;
   private final TreeMap<Long, Held> held = new TreeMap<>();
 
   /// Request id → the time at which a leader decided on that revocation.
@@ -77,13 +77,13 @@ final class LeaseClients {
   record Grant(long lease) implements Caller {}
 
   /// A renewal that waits for a quorum to confirm the leader.
-  record Confirmation(SimulatedProcess life, long lease, boolean wasAlive) implements Caller {}
+  record Confirmation(SimulatedProcess process, long lease, boolean wasAlive) implements Caller {}
 
   /// A renewal that waits until the lease's checkpoint is reset to the full TTL.
-  record TakingBack(long lease, long renewedAt) implements Caller {}
+  record AwaitingCheckpoint(long lease, long renewedAt) implements Caller {}
 
-  LeaseClients(Simulation world) {
-    this.world = world;
+  LeaseClients(Simulation simulation) {
+    this.simulation = simulation;
   }
 
   int renewals() {
@@ -101,68 +101,74 @@ final class LeaseClients {
   // Clients.
 
   /// Asks for a lease; its number must be new.
-  void grant(SimulatedProcess life, int number, int seconds) {
+  void grant(SimulatedProcess process, int number, int seconds) {
     var lease = new Held(FIRST_ID + number, seconds);
     held.put(lease.id, lease);
-    propose(life, new Command.LeaseGrant(lease.id, seconds), 0, new Grant(lease.id));
+    propose(process, new Command.LeaseGrant(lease.id, seconds), 0, new Grant(lease.id));
   }
 
   private static long propose(
-      SimulatedProcess life, Command command, long onlyInTerm, Caller caller) {
-    long id = life.ids.next();
-    life.accept(new Request.Proposal(id, CommandCodec.encode(id, command), onlyInTerm, caller));
+      SimulatedProcess process, Command command, long onlyInTerm, Caller caller) {
+    long id = process.ids.next();
+    process.accept(new Request.Proposal(id, CommandCodec.encode(id, command), onlyInTerm, caller));
     return id;
   }
 
   /// Renews a lease, usually a live one, on a member that believes it is the leader.
   void renew(int which) {
-    List<SimulatedProcess> leaders = world.lives().stream().filter(this::takesRenewals).toList();
+    List<SimulatedProcess> leaders =
+        simulation.processes().stream().filter(this::takesRenewals).toList();
     List<Held> candidates =
         held.values().stream().filter(lease -> !lease.ended || which % 4 == 0).toList();
     if (leaders.isEmpty() || candidates.isEmpty()) {
       return;
     }
     Held lease = candidates.get(which % candidates.size());
-    SimulatedProcess life = leaders.get(which / candidates.size() % leaders.size());
+    SimulatedProcess process = leaders.get(which / candidates.size() % leaders.size());
     boolean alive = lease.acknowledged && !lease.ended;
-    world.timeline.add("client", "renews with member", life.machine.id, lease);
-    if (!life.lessor().isLeading()) {
-      promised(lease, world.schedule.now());
+    simulation.timeline.add("client", "renews with member", process.machine.id, lease);
+    if (!process.lessor().isLeading()) {
+      promised(lease, simulation.schedule.now());
       return;
     }
-    settle(life, lease, alive, life.lessor().renew(lease.id, life.nanos(), life.nanosSinceTick()));
+    settle(
+        process,
+        lease,
+        alive,
+        process.lessor().renew(lease.id, process.nanos(), process.nanosSinceTick()));
   }
 
-  private boolean takesRenewals(SimulatedProcess life) {
-    boolean anybody = world.bug == PlantedBug.RENEWS_LEASES_WITHOUT_LEADING;
-    return life.machine.isActing() && (anybody || life.lessor().isLeading());
+  private boolean takesRenewals(SimulatedProcess process) {
+    boolean anybody = simulation.bug == PlantedBug.RENEWS_LEASES_WITHOUT_LEADING;
+    return process.machine.isActing() && (anybody || process.lessor().isLeading());
   }
 
   /// Handles a renewal's result as the server does. `wasAlive` is whether the lease must have been
   /// alive at the time of the request.
-  private void settle(SimulatedProcess life, Held lease, boolean wasAlive, Lessor.Renewed renewed) {
+  private void settle(
+      SimulatedProcess process, Held lease, boolean wasAlive, Lessor.Renewed renewed) {
     switch (renewed) {
-      case Lessor.Renewed.Running(long _, boolean isNoted, long term) -> {
-        long now = world.schedule.now();
-        if (isNoted) {
-          takeBack(life, lease, term, now);
+      case Lessor.Renewed.Running(long _, boolean isCheckpointed, long term) -> {
+        long now = simulation.schedule.now();
+        if (isCheckpointed) {
+          takeBack(process, lease, term, now);
         } else {
           promised(lease, now);
         }
       }
       case Lessor.Renewed.Expiring(var clock) ->
-          clock.whenRevoked(() -> saidToBeGone(lease, wasAlive));
-      case Lessor.Renewed.Unknown _ -> saidToBeGone(lease, wasAlive);
+          clock.whenRevoked(() -> reportedNotFound(lease, wasAlive));
+      case Lessor.Renewed.Unknown _ -> reportedNotFound(lease, wasAlive);
       case Lessor.Renewed.Unsure _ ->
-          life.accept(new Request.Read(new Confirmation(life, lease.id, wasAlive)));
+          process.accept(new Request.Read(new Confirmation(process, lease.id, wasAlive)));
       case Lessor.Renewed.NotLeading _ -> {}
     }
   }
 
-  private static void takeBack(SimulatedProcess life, Held lease, long term, long renewedAt) {
+  private static void takeBack(SimulatedProcess process, Held lease, long term, long renewedAt) {
     var command =
         new Command.LeaseCheckpoint(List.of(new Command.LeaseCheckpoint.Remaining(lease.id, 0)));
-    propose(life, command, term, new TakingBack(lease.id, renewedAt));
+    propose(process, command, term, new AwaitingCheckpoint(lease.id, renewedAt));
   }
 
   void answered(Grant grant, Answer answer) {
@@ -172,17 +178,17 @@ final class LeaseClients {
   }
 
   void answered(Confirmation confirmation, Answer answer) {
-    SimulatedProcess life = confirmation.life;
+    SimulatedProcess process = confirmation.process;
     if (answer instanceof Answer.ReadReady) {
       settle(
-          life,
+          process,
           lease(confirmation.lease),
           confirmation.wasAlive,
-          life.lessor().renewConfirmed(confirmation.lease, life.nanos()));
+          process.lessor().renewConfirmed(confirmation.lease, process.nanos()));
     }
   }
 
-  void answered(TakingBack asked, Answer answer) {
+  void answered(AwaitingCheckpoint asked, Answer answer) {
     if (answer instanceof Answer.Applied) {
       promised(lease(asked.lease), asked.renewedAt);
     }
@@ -200,7 +206,7 @@ final class LeaseClients {
 
   /// A leader proposes the revocation of an expired lease.
   void endIsDecided(long request) {
-    decided.put(request, world.schedule.now());
+    decided.put(request, simulation.schedule.now());
   }
 
   // Results.
@@ -215,7 +221,7 @@ final class LeaseClients {
         Held lease = lease(granted.id());
         if (!lease.applied) {
           lease.applied = true;
-          lease.promisedSince = world.schedule.now();
+          lease.promisedSince = simulation.schedule.now();
         }
       }
       case Outcome.LeaseRevoked(_, long id, _) when held.containsKey(id) ->
@@ -239,7 +245,7 @@ final class LeaseClients {
   private void promised(Held lease, long since) {
     renewals++;
     lease.promisedSince = Math.max(lease.promisedSince, since);
-    world.timeline.add("client", "has renewed", lease, since);
+    simulation.timeline.add("client", "has renewed", lease, since);
     if (lease.ended) {
       requireKept(lease);
     }
@@ -251,7 +257,7 @@ final class LeaseClients {
     Invariant.check(kept, "a lease lives for its time", List.of(lease, lived));
   }
 
-  private static void saidToBeGone(Held lease, boolean wasAlive) {
+  private static void reportedNotFound(Held lease, boolean wasAlive) {
     Invariant.check(lease.ended || !wasAlive, "a lease that lives is not said to be gone", lease);
   }
 

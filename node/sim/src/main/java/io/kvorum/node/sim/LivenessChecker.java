@@ -21,28 +21,28 @@ final class LivenessChecker {
   private static final int FIRST_LEASE = 1_000_000;
 
   /// The time between two leader changes. It is longer than the lease checkpoint interval.
-  private static final int REIGN_TICKS = 45;
+  private static final int LEADER_TERM_TICKS = 45;
 
   /// The limit for all leases to expire. Each new leader adds an election timeout and the time
   /// since the last checkpoint.
   private static final int MAX_LEASE_TICKS = 1_500;
 
-  private final Simulation world;
+  private final Simulation simulation;
   private long nextValue = FIRST_VALUE;
   private int nextLease = FIRST_LEASE;
   private @Nullable ClientOperation underWay;
 
-  LivenessChecker(Simulation world) {
-    this.world = world;
+  LivenessChecker(Simulation simulation) {
+    this.simulation = simulation;
   }
 
   void require() {
     require("a write is done", this::writes);
-    long goal = world.oracle.highestApplied();
+    long goal = simulation.oracle.highestApplied();
     require("all members catch up", () -> allReach(goal));
-    for (SimulatedProcess life : currentMembers()) {
+    for (SimulatedProcess process : currentMembers()) {
       for (int key = 0; key < SimulationPlan.KEYS; key++) {
-        SimulatedMachine machine = life.machine;
+        SimulatedMachine machine = process.machine;
         int read = key;
         underWay = null;
         require("member " + machine.id + " can read", () -> reads(machine, read));
@@ -50,44 +50,44 @@ final class LivenessChecker {
     }
     // A change that was requested before the faults ended may have added a member meanwhile.
     require("all members have caught up", () -> allReach(goal));
-    if (world.leases.any()) {
+    if (simulation.leases.any()) {
       requireLeasesToEnd();
     }
-    for (SimulatedProcess life : hasQuorum() ? currentMembers() : List.<SimulatedProcess>of()) {
-      world.oracle.holdsAcknowledged(life.state().view(), goal);
-      world.oracle.stands(life.machine.id, life.state().view(), true);
+    for (SimulatedProcess process : hasQuorum() ? currentMembers() : List.<SimulatedProcess>of()) {
+      simulation.oracle.holdsAcknowledged(process.state().view(), goal);
+      simulation.oracle.checkState(process.machine.id, process.state().view(), true);
     }
   }
 
   /// A lease that is not renewed must expire. Some runs keep changing the leader, with a lease that
   /// is longer than any leader's term.
   private void requireLeasesToEnd() {
-    RandomGenerator random = world.randomness.stream(Randomness.Purpose.LEASES, 1);
+    RandomGenerator random = simulation.randomness.stream(Randomness.Purpose.LEASES, 1);
     boolean restless = random.nextInt(4) == 0;
     if (restless) {
       require("a lease is granted", this::grants);
     }
     for (int tick = 0; tick < MAX_LEASE_TICKS; tick++) {
-      if (world.leases.allEnded() || !hasQuorum()) {
+      if (simulation.leases.allEnded() || !hasQuorum()) {
         return;
       }
-      if (restless && tick % REIGN_TICKS == REIGN_TICKS - 1) {
+      if (restless && tick % LEADER_TERM_TICKS == LEADER_TERM_TICKS - 1) {
         List<SimulatedProcess> members = currentMembers();
-        world.transferTo(members.get(random.nextInt(members.size())).machine.id);
+        simulation.transferTo(members.get(random.nextInt(members.size())).machine.id);
       }
-      world.pass(1);
+      simulation.pass(1);
     }
     throw new Invariant.Violation("liveness: a lease that nobody renews ends");
   }
 
   private boolean grants() {
-    if (world.leases.isWaitedFor(nextLease)) {
-      return world.leases.isAcknowledged(nextLease);
+    if (simulation.leases.isWaitedFor(nextLease)) {
+      return simulation.leases.isAcknowledged(nextLease);
     }
-    for (SimulatedProcess life : currentMembers()) {
-      if (life.isLeader()) {
+    for (SimulatedProcess process : currentMembers()) {
+      if (process.isLeader()) {
         nextLease++;
-        world.leases.grant(life, nextLease, LeaseClients.LONG_SECONDS);
+        simulation.leases.grant(process, nextLease, LeaseClients.LONG_SECONDS);
         return false;
       }
     }
@@ -99,10 +99,10 @@ final class LivenessChecker {
   private boolean hasQuorum() {
     Membership members = newestMembership();
     if (members.voters().isEmpty()) {
-      return world.machines().stream().noneMatch(SimulatedMachine::isBroken);
+      return simulation.machines().stream().noneMatch(SimulatedMachine::isBroken);
     }
     long lost =
-        world.machines().stream()
+        simulation.machines().stream()
             .filter(machine -> machine.isBroken() && members.isVoter(machine.id))
             .count();
     return members.voters().size() - lost >= members.quorum();
@@ -113,7 +113,7 @@ final class LivenessChecker {
       if (isReached.getAsBoolean() || !hasQuorum()) {
         return;
       }
-      world.pass(1);
+      simulation.pass(1);
     }
     throw new Invariant.Violation("liveness: " + goal + " within " + MAX_TICKS + " ticks");
   }
@@ -125,9 +125,9 @@ final class LivenessChecker {
       return true;
     }
     if (now == null || !now.isOpen()) {
-      for (SimulatedProcess life : currentMembers()) {
-        if (life.isLeader()) {
-          underWay = world.clients.put(life, 0, nextValue++);
+      for (SimulatedProcess process : currentMembers()) {
+        if (process.isLeader()) {
+          underWay = simulation.clients.put(process, 0, nextValue++);
           return false;
         }
       }
@@ -139,13 +139,13 @@ final class LivenessChecker {
   /// member may find its log damaged.
   private boolean reads(SimulatedMachine machine, int key) {
     ClientOperation now = underWay;
-    SimulatedProcess life = machine.life();
+    SimulatedProcess process = machine.process();
     boolean has = now != null && now.result() instanceof ClientOperation.Result.Seen;
     if (has || machine.isBroken() || !newestMembership().contains(machine.id)) {
       return true;
     }
-    if ((now == null || !now.isOpen()) && life != null) {
-      underWay = world.clients.get(life, key);
+    if ((now == null || !now.isOpen()) && process != null) {
+      underWay = simulation.clients.get(process, key);
     }
     return false;
   }
@@ -154,20 +154,20 @@ final class LivenessChecker {
     Membership members = newestMembership();
     List<SimulatedProcess> current = currentMembers();
     long broken =
-        world.machines().stream()
+        simulation.machines().stream()
             .filter(machine -> machine.isBroken() && members.contains(machine.id))
             .count();
     return current.size() + broken == members.voters().size() + members.learners().size()
-        && current.stream().allMatch(life -> life.state().appliedIndex() >= index);
+        && current.stream().allMatch(process -> process.state().appliedIndex() >= index);
   }
 
   /// The running processes of the newest membership.
   private List<SimulatedProcess> currentMembers() {
     Membership membership = newestMembership();
     var current = new ArrayList<SimulatedProcess>();
-    for (SimulatedProcess life : world.lives()) {
-      if (membership.contains(life.machine.id)) {
-        current.add(life);
+    for (SimulatedProcess process : simulation.processes()) {
+      if (membership.contains(process.machine.id)) {
+        current.add(process);
       }
     }
     return current;
@@ -175,11 +175,11 @@ final class LivenessChecker {
 
   /// Includes changes that only a stopped member has applied.
   private Membership newestMembership() {
-    Membership newest = world.oracle.newestMembership();
+    Membership newest = simulation.oracle.newestMembership();
     if (newest.voters().isEmpty()) {
-      for (SimulatedProcess life : world.lives()) {
-        if (!life.state().cluster().membership().voters().isEmpty()) {
-          newest = life.state().cluster().membership();
+      for (SimulatedProcess process : simulation.processes()) {
+        if (!process.state().cluster().membership().voters().isEmpty()) {
+          newest = process.state().cluster().membership();
         }
       }
     }

@@ -16,7 +16,7 @@ public final class PropertyViolation extends AssertionError {
             .formatted(
                 text(violation),
                 plan.seed(),
-                plan.climate(),
+                plan.faultProfile(),
                 plan.steps().size(),
                 steps(plan.steps()),
                 timeline),

@@ -189,7 +189,7 @@ final class SafetyChecker {
   }
 
   /// A member's state at an index must equal that of the other members there.
-  void stands(MemberId member, ReadView view, boolean inFull) {
+  void checkState(MemberId member, ReadView view, boolean inFull) {
     var content =
         new Content(view.revision(), view.compactRevision(), view.keys(), view.appliedTerm());
     Content earlier = contents.putIfAbsent(view.appliedIndex(), content);

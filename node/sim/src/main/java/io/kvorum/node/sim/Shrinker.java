@@ -32,7 +32,7 @@ final class Shrinker {
   }
 
   private static SimulationPlan withFairLinks(SimulationPlan plan) {
-    return plan.with(plan.climate().withFairLinks(), plan.steps());
+    return plan.with(plan.faultProfile().withFairLinks(), plan.steps());
   }
 
   private PropertyViolation withoutChunks(PropertyViolation found, int chunk) {
@@ -42,7 +42,7 @@ final class Shrinker {
       List<PlanStep> fewer = new ArrayList<>(smallest.plan().steps());
       fewer.subList(from, Math.min(from + chunk, fewer.size())).clear();
       PropertyViolation tried =
-          attempt(smallest, smallest.plan().with(smallest.plan().climate(), fewer));
+          attempt(smallest, smallest.plan().with(smallest.plan().faultProfile(), fewer));
       if (tried == smallest) {
         from += chunk;
       } else {

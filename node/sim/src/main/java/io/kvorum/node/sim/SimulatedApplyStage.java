@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedApplyStage {
   private static final int MAX_CHANGES_OF_A_COMPACTION_STEP = 3;
 
-  private final SimulatedProcess life;
+  private final SimulatedProcess process;
   private final RandomGenerator random;
   private final EntryApplier applier;
   private final ArrayDeque<ApplyWork> waiting = new ArrayDeque<>();
@@ -36,9 +36,9 @@ final class SimulatedApplyStage {
   private boolean busy;
   private boolean compacting;
 
-  SimulatedApplyStage(SimulatedProcess life, KvStateMachine kv, Cluster cluster) {
-    this.life = life;
-    this.random = life.machine.random;
+  SimulatedApplyStage(SimulatedProcess process, KvStateMachine kv, Cluster cluster) {
+    this.process = process;
+    this.random = process.machine.random;
     this.kv = kv;
     this.cluster = cluster;
     this.applier = new EntryApplier(kv, cluster);
@@ -68,8 +68,8 @@ final class SimulatedApplyStage {
       restoring.add(snapshot);
     }
     if (work instanceof ApplyWork.Reads(List<Caller> callers)
-        && life.world.bug == PlantedBug.READS_BEFORE_APPLIED) {
-      callers.forEach(caller -> life.answer(caller, new Answer.ReadReady()));
+        && process.simulation.bug == PlantedBug.READS_BEFORE_APPLIED) {
+      callers.forEach(caller -> process.answer(caller, new Answer.ReadReady()));
       return;
     }
     waiting.add(work);
@@ -83,7 +83,7 @@ final class SimulatedApplyStage {
   private void beginIfIdle() {
     if (!busy && !waiting.isEmpty()) {
       busy = true;
-      life.later(random.nextInt(1, life.world.maxApplyDelay() + 1), this::perform);
+      process.later(random.nextInt(1, process.simulation.maxApplyDelay() + 1), this::perform);
     }
   }
 
@@ -92,16 +92,16 @@ final class SimulatedApplyStage {
     int pieces = random.nextInt(1, 5);
     for (int i = 0; i < pieces && !waiting.isEmpty(); i++) {
       switch (waiting.removeFirst()) {
-        case ApplyWork.Entries first -> apply(withThoseBehind(first));
+        case ApplyWork.Entries first -> apply(mergeQueuedEntries(first));
         case ApplyWork.Reads(List<Caller> callers) ->
-            callers.forEach(caller -> life.answer(caller, new Answer.ReadReady()));
+            callers.forEach(caller -> process.answer(caller, new Answer.ReadReady()));
         case ApplyWork.Restore(Snapshot snapshot) -> restore(snapshot);
       }
     }
     beginIfIdle();
   }
 
-  private ApplyWork.Entries withThoseBehind(ApplyWork.Entries first) {
+  private ApplyWork.Entries mergeQueuedEntries(ApplyWork.Entries first) {
     var entries = new ArrayList<>(first.entries());
     var callers = new ArrayList<@Nullable Caller>(first.callers());
     while (waiting.peekFirst() instanceof ApplyWork.Entries next && random.nextBoolean()) {
@@ -115,23 +115,26 @@ final class SimulatedApplyStage {
   private void apply(ApplyWork.Entries work) {
     Cluster before = cluster;
     EntryApplier.Batch batch = applier.apply(work.entries());
-    life.world.timeline.add(life.machine.id, "applies", work.entries());
+    process.simulation.timeline.add(process.machine.id, "applies", work.entries());
     publish(batch.applied().view());
-    long term = life.status().leadership().term();
-    life.world.oracle.applied(work.entries(), batch, before, term);
+    long term = process.status().leadership().term();
+    process.simulation.oracle.applied(work.entries(), batch, before, term);
     for (int i = 0; i < work.entries().size(); i++) {
-      life.world.leases.applied(work.entries().get(i), batch.answers().get(i));
+      process.simulation.leases.applied(work.entries().get(i), batch.answers().get(i));
     }
-    life.lessor().applied(batch.applied(), life.nanos());
-    life.world.oracle.stands(life.machine.id, view, false);
-    tell(work.entries(), batch.report());
+    process.lessor().applied(batch.applied(), process.nanos());
+    process.simulation.oracle.checkState(process.machine.id, view, false);
+    reportApplied(work.entries(), batch.report());
     for (int i = 0; i < work.callers().size(); i++) {
       Caller caller = work.callers().get(i);
       if (caller != null) {
-        life.answer(caller, batch.answers().get(i));
+        process.answer(caller, batch.answers().get(i));
       }
     }
-    life.world.watchers().forEach(watcher -> watcher.applied(life, batch.applied().events(), view));
+    process
+        .simulation
+        .watchers()
+        .forEach(watcher -> watcher.applied(process, batch.applied().events(), view));
     if (batch.applied().outcomes().stream().anyMatch(Outcome.Compacted.class::isInstance)) {
       scheduleCompaction();
     }
@@ -142,38 +145,38 @@ final class SimulatedApplyStage {
     view = next;
   }
 
-  private void tell(List<Entry> entries, @Nullable AppliedReport report) {
+  private void reportApplied(List<Entry> entries, @Nullable AppliedReport report) {
     if (report != null) {
       cluster = report.cluster();
       AppliedReport told = told(report);
-      life.post(replica -> replica.applied(told));
+      process.post(replica -> replica.applied(told));
     }
     appliedIndex = entries.getLast().index();
-    life.post(_ -> {});
+    process.post(_ -> {});
   }
 
   private AppliedReport told(AppliedReport report) {
-    return life.world.bug == PlantedBug.FOLLOWERS_SKIP_MEMBERSHIP && !life.isLeader()
+    return process.simulation.bug == PlantedBug.FOLLOWERS_SKIP_MEMBERSHIP && !process.isLeader()
         ? new AppliedReport(report.index(), List.of(), report.cluster(), report.featureLevel())
         : report;
   }
 
   private void restore(Snapshot snapshot) {
-    MemoryStore content = life.takeFetched(snapshot);
-    life.world.timeline.add(life.machine.id, "restores", snapshot);
-    life.machine.install(content, snapshot.position());
+    MemoryStore content = process.takeFetched(snapshot);
+    process.simulation.timeline.add(process.machine.id, "restores", snapshot);
+    process.machine.install(content, snapshot.position());
     kv = KvStateMachine.open(content);
     compacting = false;
     cluster = SimulatedProcess.cluster(kv);
     publish(kv.view());
-    life.lessor().restored(view, life.nanos());
-    life.world.oracle.stands(life.machine.id, view, true);
+    process.lessor().restored(view, process.nanos());
+    process.simulation.oracle.checkState(process.machine.id, view, true);
     AppliedReport report = applier.restored(kv, cluster, view.featureLevel());
-    life.post(replica -> replica.applied(report));
+    process.post(replica -> replica.applied(report));
     appliedIndex = report.index();
     restoring.remove(snapshot);
-    life.logStage().restored();
-    life.world.watchers().forEach(watcher -> watcher.restored(life, view));
+    process.logStage().restored();
+    process.simulation.watchers().forEach(watcher -> watcher.restored(process, view));
     scheduleCompaction();
   }
 
@@ -181,7 +184,7 @@ final class SimulatedApplyStage {
     if (!compacting) {
       compacting = true;
       KvStateMachine of = kv;
-      life.later(random.nextInt(1, 100), () -> compact(of));
+      process.later(random.nextInt(1, 100), () -> compact(of));
     }
   }
 
@@ -190,7 +193,7 @@ final class SimulatedApplyStage {
       return;
     }
     compacting = false;
-    if (new Compaction(life.machine.store()).step(MAX_CHANGES_OF_A_COMPACTION_STEP)) {
+    if (new Compaction(process.machine.store()).step(MAX_CHANGES_OF_A_COMPACTION_STEP)) {
       scheduleCompaction();
     }
   }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedLogStage {
   private static final long NONE = 0;
 
-  private final SimulatedProcess life;
+  private final SimulatedProcess process;
   private final Log log;
   private final RandomGenerator random;
   private final ArrayDeque<LogWork> waiting = new ArrayDeque<>();
@@ -29,12 +29,12 @@ final class SimulatedLogStage {
 
   private long reportedNumber = NONE;
 
-  SimulatedLogStage(SimulatedProcess life, Log log, HardState hardState) {
-    this.life = life;
+  SimulatedLogStage(SimulatedProcess process, Log log, HardState hardState) {
+    this.process = process;
     this.log = log;
-    this.random = life.machine.random;
+    this.random = process.machine.random;
     this.lastHardState = hardState;
-    life.machine.committedDurably(hardState.commit());
+    process.machine.committedDurably(hardState.commit());
   }
 
   Log log() {
@@ -42,7 +42,8 @@ final class SimulatedLogStage {
   }
 
   void accept(LogWork work) {
-    boolean early = life.world.bug == PlantedBug.ACKNOWLEDGES_BEFORE_SYNC && waiting.isEmpty();
+    boolean early =
+        process.simulation.bug == PlantedBug.ACKNOWLEDGES_BEFORE_SYNC && waiting.isEmpty();
     if (early && work instanceof LogWork.Persist persist && persist.snapshot() == null) {
       persist(persist);
       report(persist.number());
@@ -50,9 +51,9 @@ final class SimulatedLogStage {
       waiting.add(work);
     }
     if (work instanceof LogWork.Persist persist
-        && life.world.bug == PlantedBug.ACKNOWLEDGES_UNCOMMITTED
-        && life.isLeader()) {
-      life.world.clients.acknowledgeEarly(persist.entries());
+        && process.simulation.bug == PlantedBug.ACKNOWLEDGES_UNCOMMITTED
+        && process.isLeader()) {
+      process.simulation.clients.acknowledgeEarly(persist.entries());
     }
     beginIfIdle();
   }
@@ -60,8 +61,9 @@ final class SimulatedLogStage {
   private void beginIfIdle() {
     if (!busy && (!waiting.isEmpty() || writtenNumber != NONE)) {
       busy = true;
-      long delay = life.machine.stalledFor() + random.nextInt(1, life.world.maxSyncDelay() + 1);
-      life.later(delay, this::perform);
+      long delay =
+          process.machine.stalledFor() + random.nextInt(1, process.simulation.maxSyncDelay() + 1);
+      process.later(delay, this::perform);
     }
   }
 
@@ -79,7 +81,7 @@ final class SimulatedLogStage {
     }
     if (writtenNumber != NONE) {
       log.sync();
-      life.machine.committedDurably(Math.min(lastHardState.commit(), log.lastIndex()));
+      process.machine.committedDurably(Math.min(lastHardState.commit(), log.lastIndex()));
       report(writtenNumber);
       writtenNumber = NONE;
       checkCompleteness();
@@ -90,29 +92,29 @@ final class SimulatedLogStage {
   private void report(long number) {
     if (number > reportedNumber) {
       reportedNumber = number;
-      life.later(random.nextInt(3), () -> life.post(replica -> replica.synced(number)));
+      process.later(random.nextInt(3), () -> process.post(replica -> replica.synced(number)));
     }
   }
 
   private boolean awaitsRestore(LogWork next) {
-    boolean volatileSnapshot = life.world.bug == PlantedBug.LEAVES_SNAPSHOT_VOLATILE;
+    boolean volatileSnapshot = process.simulation.bug == PlantedBug.LEAVES_SNAPSHOT_VOLATILE;
     return next instanceof LogWork.Persist persist
         && persist.snapshot() != null
         && !volatileSnapshot
-        && !life.state().isRestored(persist.snapshot());
+        && !process.state().isRestored(persist.snapshot());
   }
 
   /// The apply stage has restored a snapshot.
   void restored() {
     if (busy && !waiting.isEmpty() && !awaitsRestore(waiting.getFirst())) {
-      life.later(random.nextInt(1, life.world.maxSyncDelay() + 1), this::perform);
+      process.later(random.nextInt(1, process.simulation.maxSyncDelay() + 1), this::perform);
     }
   }
 
   private void persist(LogWork.Persist persist) {
     HardState hardState = persist.hardState();
     Snapshot snapshot = persist.snapshot();
-    if (hardState != null && life.world.bug == PlantedBug.FORGETS_VOTE) {
+    if (hardState != null && process.simulation.bug == PlantedBug.FORGETS_VOTE) {
       hardState = new HardState(hardState.term(), MemberId.NONE, hardState.commit());
     }
     if (hardState != null) {
@@ -121,7 +123,7 @@ final class SimulatedLogStage {
     if (snapshot != null) {
       log.sync();
       log.restart(snapshot.position(), lastHardState);
-      life.machine.logFollows(snapshot.position());
+      process.machine.logFollows(snapshot.position());
       hardState = null;
     }
     append(persist, hardState);
@@ -132,7 +134,7 @@ final class SimulatedLogStage {
     if (!persist.entries().isEmpty()) {
       Entry first = persist.entries().getFirst();
       long before = log.term(first.index() - 1);
-      life.world.oracle.appended(persist.entries(), before);
+      process.simulation.oracle.appended(persist.entries(), before);
     }
     if (!persist.entries().isEmpty() || hardState != null) {
       log.append(persist.entries(), hardState);
@@ -146,8 +148,8 @@ final class SimulatedLogStage {
 
   private void checkCompleteness() {
     if (completeInTerm != NONE && waiting.isEmpty()) {
-      if (life.isLeader() && life.status().leadership().term() == completeInTerm) {
-        life.world.oracle.elected(life.machine.id, completeInTerm, log);
+      if (process.isLeader() && process.status().leadership().term() == completeInTerm) {
+        process.simulation.oracle.elected(process.machine.id, completeInTerm, log);
       }
       completeInTerm = NONE;
     }

@@ -22,7 +22,7 @@ final class SimulatedMachine {
   private static final int RESTART_AFTER = 10 * Simulation.TICK;
 
   final MemberId id;
-  final Simulation world;
+  final Simulation simulation;
 
   /// The cluster's initial members; empty for a member that joins later.
   final List<MemberRecord> founders;
@@ -42,8 +42,8 @@ final class SimulatedMachine {
   /// as the store.
   private @Nullable LogPosition installed;
 
-  private @Nullable SimulatedProcess life;
-  private int lives;
+  private @Nullable SimulatedProcess process;
+  private int starts;
   private boolean gone;
 
   /// Whether a bit of its log has flipped, and whether it has noticed.
@@ -57,27 +57,28 @@ final class SimulatedMachine {
   /// The highest commit index that is known to be on its disk.
   private long durableCommit;
 
-  SimulatedMachine(MemberId id, List<MemberRecord> founders, Simulation world) {
+  SimulatedMachine(MemberId id, List<MemberRecord> founders, Simulation simulation) {
     this.id = id;
     this.founders = List.copyOf(founders);
-    this.world = world;
-    this.disk = new SimulatedDisk(world.randomness.stream(Randomness.Purpose.DISK, id.value()));
-    this.random = world.randomness.stream(Randomness.Purpose.DRIVER, id.value());
+    this.simulation = simulation;
+    this.disk =
+        new SimulatedDisk(simulation.randomness.stream(Randomness.Purpose.DISK, id.value()));
+    this.random = simulation.randomness.stream(Randomness.Purpose.DRIVER, id.value());
     this.forgetsTerms =
-        world.randomness.stream(Randomness.Purpose.VERSION, id.value()).nextInt(4) == 0;
+        simulation.randomness.stream(Randomness.Purpose.VERSION, id.value()).nextInt(4) == 0;
   }
 
-  @Nullable SimulatedProcess life() {
-    return life;
+  @Nullable SimulatedProcess process() {
+    return process;
   }
 
-  boolean isLiving(SimulatedProcess asked) {
-    return life == asked;
+  boolean isCurrentProcess(SimulatedProcess asked) {
+    return process == asked;
   }
 
   /// Whether the process would answer now.
   boolean isActing() {
-    return life != null && pausedUntil <= world.schedule.now();
+    return process != null && pausedUntil <= simulation.schedule.now();
   }
 
   boolean isGone() {
@@ -93,38 +94,38 @@ final class SimulatedMachine {
   }
 
   long pausedFor() {
-    return Math.max(0, pausedUntil - world.schedule.now());
+    return Math.max(0, pausedUntil - simulation.schedule.now());
   }
 
   long stalledFor() {
-    return Math.max(0, stalledUntil - world.schedule.now());
+    return Math.max(0, stalledUntil - simulation.schedule.now());
   }
 
   // Starting and stopping.
 
   void start() {
-    if (gone || broken || life != null) {
+    if (gone || broken || process != null) {
       return;
     }
-    lives++;
+    starts++;
     guard(() -> {
       try {
-        SimulatedProcess started = new SimulatedProcess(this, lives);
-        life = started;
+        SimulatedProcess started = new SimulatedProcess(this, starts);
+        process = started;
         started.begin();
       } catch (DamagedLogException damaged) {
-        noteDamage(damaged);
+        onDamagedLog(damaged);
       }
     });
   }
 
   /// A member may detect a corrupted log at once, later or never, but must stop when it does. A log
   /// that was not corrupted must never be reported as damaged.
-  private void noteDamage(DamagedLogException damaged) {
+  private void onDamagedLog(DamagedLogException damaged) {
     if (!altered) {
       throw damaged;
     }
-    world.timeline.add(id, "does not start:", damaged);
+    simulation.timeline.add(id, "does not start:", damaged);
     broken = true;
   }
 
@@ -137,14 +138,14 @@ final class SimulatedMachine {
     try {
       action.run();
     } catch (SimulatedDisk.PowerLost lost) {
-      world.timeline.add(id, "loses power:", lost);
+      simulation.timeline.add(id, "loses power:", lost);
       losePower(downFor);
     } catch (DamagedLogException damaged) {
-      noteDamage(damaged);
+      onDamagedLog(damaged);
       disk.kill();
       end(RESTART_AFTER);
     } catch (DiskFailedException failure) {
-      world.timeline.add(id, "stops:", failure);
+      simulation.timeline.add(id, "stops:", failure);
       boolean pagesDropped = random.nextBoolean();
       if (pagesDropped) {
         losePower(downFor);
@@ -156,13 +157,13 @@ final class SimulatedMachine {
 
   /// Kills the process. Its file writes survive, but its memory does not.
   void kill(int restartAfter) {
-    world.timeline.add(id, "is killed", "");
+    simulation.timeline.add(id, "is killed", "");
     disk.kill();
     end(restartAfter);
   }
 
   void losePower(int restartAfter) {
-    world.timeline.add(id, "loses power", "");
+    simulation.timeline.add(id, "loses power", "");
     disk.powerLoss();
     end(restartAfter);
   }
@@ -173,11 +174,11 @@ final class SimulatedMachine {
   }
 
   private void stop(int restartAfter, Runnable whenClosed) {
-    SimulatedProcess stopping = life;
+    SimulatedProcess stopping = process;
     if (stopping == null) {
       return;
     }
-    world.timeline.add(id, "stops on request", "");
+    simulation.timeline.add(id, "stops on request", "");
     stopping.handOver();
     stopping.later(
         Simulation.ELECTION_TICKS * Simulation.TICK / 2,
@@ -190,24 +191,24 @@ final class SimulatedMachine {
   }
 
   private void end(int restartAfter) {
-    SimulatedProcess ended = life;
-    life = null;
+    SimulatedProcess ended = process;
+    process = null;
     pausedUntil = 0;
     if (ended != null) {
-      world.clients.lost(ended);
+      simulation.clients.lost(ended);
     }
     store = survivor();
     replaced = null;
     downFor = RESTART_AFTER;
-    world.schedule.in(restartAfter, this::start);
+    simulation.schedule.in(restartAfter, this::start);
   }
 
   private MemoryStore survivor() {
-    if (replaced != null && world.bug == PlantedBug.LEAVES_SNAPSHOT_VOLATILE) {
+    if (replaced != null && simulation.bug == PlantedBug.LEAVES_SNAPSHOT_VOLATILE) {
       return replaced.crash();
     }
     MemoryStore survivor = store.crash(random);
-    if (world.bug == PlantedBug.APPLIED_INDEX_AHEAD_OF_DATA && random.nextBoolean()) {
+    if (simulation.bug == PlantedBug.APPLIED_INDEX_AHEAD_OF_DATA && random.nextBoolean()) {
       copyNumbers(store, survivor);
     }
     return survivor;
@@ -226,13 +227,13 @@ final class SimulatedMachine {
   }
 
   /// Stops permanently, once the other members know of this member's removal.
-  void leave() {
-    world.timeline.add(id, "was removed and stops", "");
-    SimulatedProcess ended = life;
-    life = null;
+  void retire() {
+    simulation.timeline.add(id, "was removed and stops", "");
+    SimulatedProcess ended = process;
+    process = null;
     gone = true;
     if (ended != null) {
-      world.clients.lost(ended);
+      simulation.clients.lost(ended);
     }
   }
 
@@ -258,7 +259,7 @@ final class SimulatedMachine {
           byte[] content = disk.content(file);
           if (content.length > 0) {
             int offset = where % content.length;
-            world.timeline.add(id, "has a flipped bit in", file, offset);
+            simulation.timeline.add(id, "has a flipped bit in", file, offset);
             altered = true;
             disk.corrupt(file, offset, new byte[] {(byte) (content[offset] ^ 1 << where % 8)});
           }
@@ -266,19 +267,19 @@ final class SimulatedMachine {
   }
 
   void fillDisk(long duration) {
-    world.timeline.add(id, "disk is full for", duration);
+    simulation.timeline.add(id, "disk is full for", duration);
     disk.limitCapacity(0);
-    world.schedule.in(duration, disk::unlimitCapacity);
+    simulation.schedule.in(duration, disk::unlimitCapacity);
   }
 
   void pause(long duration) {
-    world.timeline.add(id, "pauses for", duration);
-    pausedUntil = world.schedule.now() + duration;
+    simulation.timeline.add(id, "pauses for", duration);
+    pausedUntil = simulation.schedule.now() + duration;
   }
 
   void stall(long duration) {
-    world.timeline.add(id, "disk stalls for", duration);
-    stalledUntil = world.schedule.now() + duration;
+    simulation.timeline.add(id, "disk stalls for", duration);
+    stalledUntil = simulation.schedule.now() + duration;
   }
 
   /// Ends all faults and starts the process if it is down.
@@ -297,7 +298,7 @@ final class SimulatedMachine {
   void install(MemoryStore content, LogPosition position) {
     replaced = store;
     store = content;
-    installed = world.bug == PlantedBug.INSTALLS_WITHOUT_MARK ? null : position;
+    installed = simulation.bug == PlantedBug.INSTALLS_WITHOUT_MARK ? null : position;
   }
 
   /// The log begins after the snapshot now.

@@ -28,15 +28,15 @@ final class SimulatedNetwork {
 
   private final EventQueue schedule;
   private final Randomness randomness;
-  private final FaultProfile climate;
+  private final FaultProfile faultProfile;
   private final List<Link> cuts = new ArrayList<>();
   private final Map<Link, Line> lines = new TreeMap<>();
-  private boolean calm;
+  private boolean faultsEnded;
 
-  SimulatedNetwork(EventQueue schedule, Randomness randomness, FaultProfile climate) {
+  SimulatedNetwork(EventQueue schedule, Randomness randomness, FaultProfile faultProfile) {
     this.schedule = schedule;
     this.randomness = randomness;
-    this.climate = climate;
+    this.faultProfile = faultProfile;
   }
 
   private Line line(Link link) {
@@ -52,20 +52,20 @@ final class SimulatedNetwork {
   void send(MemberId from, MemberId to, Runnable arrives, Runnable lost) {
     Link link = new Link(from, to);
     RandomGenerator random = line(link).random;
-    if (!calm && random.nextDouble() < climate.loss()) {
+    if (!faultsEnded && random.nextDouble() < faultProfile.loss()) {
       lost.run();
       return;
     }
-    travel(link, arrives, lost);
-    if (!calm && random.nextDouble() < climate.duplication()) {
-      travel(link, arrives, () -> {});
+    transmit(link, arrives, lost);
+    if (!faultsEnded && random.nextDouble() < faultProfile.duplication()) {
+      transmit(link, arrives, () -> {});
     }
   }
 
-  private void travel(Link link, Runnable arrives, Runnable lost) {
+  private void transmit(Link link, Runnable arrives, Runnable lost) {
     Line line = line(link);
-    long delay = line.random.nextInt(1, calm ? 5 : climate.maxDelay());
-    if (climate.orderedLinks()) {
+    long delay = line.random.nextInt(1, faultsEnded ? 5 : faultProfile.maxDelay());
+    if (faultProfile.orderedLinks()) {
       long arrival = Math.max(line.lastArrival + 1, schedule.now() + delay);
       line.lastArrival = arrival;
       delay = arrival - schedule.now();
@@ -86,8 +86,8 @@ final class SimulatedNetwork {
   }
 
   /// Ends all network faults: from now on, each message arrives soon and once.
-  void calm() {
-    calm = true;
+  void endFaults() {
+    faultsEnded = true;
     cuts.clear();
   }
 }

@@ -69,7 +69,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   private static final int MAX_FETCH_DELAY = 12 * Simulation.TICK;
 
   final SimulatedMachine machine;
-  final Simulation world;
+  final Simulation simulation;
   final RequestIds ids;
   private final RandomGenerator random;
   private final int number;
@@ -81,7 +81,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   private final TreeSet<MemberId> connected = new TreeSet<>();
 
   /// Connected members that were unreachable at the last check.
-  private final TreeSet<MemberId> doubtful = new TreeSet<>();
+  private final TreeSet<MemberId> suspected = new TreeSet<>();
 
   private final List<Fetch> serving = new ArrayList<>();
   private final Map<Snapshot, MemoryStore> fetched = new HashMap<>();
@@ -105,7 +105,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
 
   SimulatedProcess(SimulatedMachine machine, int number) {
     this.machine = machine;
-    this.world = machine.world;
+    this.simulation = machine.simulation;
     this.random = machine.random;
     this.number = number;
     this.ids = new RequestIds(machine.id.value() * 1_000_000_000L + number * 1_000_000L);
@@ -119,7 +119,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     Log log = openLog(applied);
     HardState hardState = align(log, applied);
     Cluster cluster = cluster(kv);
-    world.timeline.add(machine.id, "starts at", applied, log.recovered());
+    simulation.timeline.add(machine.id, "starts at", applied, log.recovered());
     logStage = new SimulatedLogStage(this, log, hardState);
     applyStage = new SimulatedApplyStage(this, kv, cluster);
     lessor = new Lessor(LeaseClients.SETTINGS, applyStage.view(), nanos());
@@ -133,7 +133,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   }
 
   private Log openLog(LogPosition applied) {
-    var options = new LogOptions(world.plan.climate().segmentBytes(), 1024, 1, 2_000);
+    var options = new LogOptions(simulation.plan.faultProfile().segmentBytes(), 1024, 1, 2_000);
     var identity = new LogIdentity(CLUSTER_ID, machine.id.value());
     if (Log.isIn(machine.disk)) {
       return Log.open(machine.disk, options, identity, this::scheduleMaintenance);
@@ -172,15 +172,16 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   private Replica replica(Restored restored, Cluster cluster, Log log) {
     var raft =
         new Raft(
-            world.raftConfig(machine.id),
+            simulation.raftConfig(machine.id),
             restored,
             log,
-            world.randomness.stream(Randomness.Purpose.RAFT, machine.id.value() * 1_000 + number));
+            simulation.randomness.stream(
+                Randomness.Purpose.RAFT, machine.id.value() * 1_000 + number));
     if (cluster.membership().voters().equals(List.of(machine.id))) {
       raft.campaign();
     }
     return new Replica(
-        world.replicaConfig(machine.id),
+        simulation.replicaConfig(machine.id),
         raft,
         ids,
         new Replica.Start(
@@ -222,7 +223,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
 
   /// The time on this member's clock.
   long nanos() {
-    return world.schedule.now() * 100 / tickUnits * 1_000_000L;
+    return simulation.schedule.now() * 100 / tickUnits * 1_000_000L;
   }
 
   long nanosSinceTick() {
@@ -242,16 +243,16 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   /// Schedules an action. It is delayed while the process is paused, and dropped if the process
   /// dies.
   void later(long delay, Runnable action) {
-    world.schedule.in(delay, () -> runIfAlive(action));
+    simulation.schedule.in(delay, () -> runIfAlive(action));
   }
 
   private void runIfAlive(Runnable action) {
-    if (!machine.isLiving(this)) {
+    if (!machine.isCurrentProcess(this)) {
       return;
     }
     long wait = machine.pausedFor();
     if (wait > 0) {
-      world.schedule.in(wait, () -> runIfAlive(action));
+      simulation.schedule.in(wait, () -> runIfAlive(action));
     } else {
       machine.guard(action);
     }
@@ -290,9 +291,9 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
             gaps.ticked(nanos());
             replica.tick();
           });
-          noteConnections();
+          checkConnections();
           if (ticks % HOUSEKEEPING_TICKS == 0) {
-            tellFlushed();
+            reportFlushed();
           }
         });
   }
@@ -300,7 +301,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   private void tickLessor() {
     later(LEASE_TICKS * tickUnits, this::tickLessor);
     switch (lessor.tick(nanos())) {
-      case Lessor.Tick.Rest _ -> {}
+      case Lessor.Tick.Idle _ -> {}
       case Lessor.Tick.Unsure _ -> accept(new Request.Read(new LessorsOwn()));
       case Lessor.Tick.Due(long term, List<Command> commands) ->
           commands.forEach(command -> proposeForLessor(command, term));
@@ -309,14 +310,14 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
 
   private void proposeForLessor(Command command, long term) {
     if (command instanceof Command.LeaseCheckpoint
-        && world.bug == PlantedBug.LOSES_LEASE_CHECKPOINT) {
+        && simulation.bug == PlantedBug.LOSES_LEASE_CHECKPOINT) {
       return;
     }
     long id = ids.next();
     if (command instanceof Command.LeaseRevoke) {
-      world.leases.endIsDecided(id);
+      simulation.leases.endIsDecided(id);
     }
-    world.timeline.add(machine.id, "finds due", command);
+    simulation.timeline.add(machine.id, "finds due", command);
     accept(
         new Request.Proposal(
             id, CommandCodec.encode(id, command), term, new Operator(command.toString())));
@@ -327,18 +328,18 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
 
   /// A new connection is noticed at once, and a lost one at the second check. Its messages in
   /// flight have arrived by then.
-  private void noteConnections() {
-    for (SimulatedMachine other : world.machines()) {
+  private void checkConnections() {
+    for (SimulatedMachine other : simulation.machines()) {
       if (other == machine) {
         continue;
       }
-      boolean stands = other.life() != null && world.network.connects(machine.id, other.id);
+      boolean stands = other.process() != null && simulation.network.connects(machine.id, other.id);
       if (stands) {
-        doubtful.remove(other.id);
+        suspected.remove(other.id);
         if (connected.add(other.id)) {
           post(replica -> replica.connected(other.id, !other.forgetsTerms));
         }
-      } else if (connected.contains(other.id) && !doubtful.add(other.id)) {
+      } else if (connected.contains(other.id) && !suspected.add(other.id)) {
         disconnected(other.id);
       }
     }
@@ -346,16 +347,16 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
 
   /// The connection to a member broke, and this side has noticed.
   void disconnected(MemberId other) {
-    doubtful.remove(other);
+    suspected.remove(other);
     if (connected.remove(other)) {
-      world.timeline.add(machine.id, "has lost its connection to", other);
+      simulation.timeline.add(machine.id, "has lost its connection to", other);
       post(replica -> replica.disconnected(other));
     }
   }
 
-  private void tellFlushed() {
+  private void reportFlushed() {
     long flushed =
-        world.bug == PlantedBug.CUTS_LOG_AHEAD_OF_STATE
+        simulation.bug == PlantedBug.CUTS_LOG_AHEAD_OF_STATE
             ? applyStage.appliedIndex()
             : applyStage.persistedIndex();
     post(replica -> replica.flushed(flushed));
@@ -377,8 +378,8 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
 
   void receive(MemberId from, PeerMessage message) {
     post(replica -> {
-      if (!world.isCalm() || !isHeartbeat(message)) {
-        world.timeline.add(machine.id, "from", from, new Shown(message));
+      if (!simulation.faultsHaveEnded() || !isHeartbeat(message)) {
+        simulation.timeline.add(machine.id, "from", from, new Shown(message));
       }
       replica.receive(from, machine.forgetsTerms ? withoutTerm(message) : message);
     });
@@ -427,7 +428,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   void handOver() {
     post(replica -> {
       boolean started = replica.maybeHandOver();
-      world.timeline.add(machine.id, "hands over:", started);
+      simulation.timeline.add(machine.id, "hands over:", started);
     });
   }
 
@@ -451,10 +452,10 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   public void send(MemberId to, PeerMessage message) {
     if (message instanceof PeerMessage.Consensus(Message.VoteReply(long term, boolean granted))
         && granted) {
-      world.oracle.voted(machine.id, term, to);
+      simulation.oracle.voted(machine.id, term, to);
     }
-    world.network.send(
-        machine.id, to, () -> world.deliver(machine.id, to, message), () -> unreachable(to));
+    simulation.network.send(
+        machine.id, to, () -> simulation.deliver(machine.id, to, message), () -> unreachable(to));
   }
 
   private void unreachable(MemberId to) {
@@ -472,28 +473,28 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   /// meanwhile.
   @Override
   public void fetch(SnapshotOffer offer) {
-    SimulatedProcess source = world.life(offer.from());
-    if (source == null || !world.network.connects(machine.id, offer.from())) {
+    SimulatedProcess source = simulation.process(offer.from());
+    if (source == null || !simulation.network.connects(machine.id, offer.from())) {
       post(replica -> replica.snapshotFailed(offer));
       return;
     }
     MemoryStore copy = source.machine.store().checkpoint();
     var session = new Fetch(machine.id);
     source.serving.add(session);
-    world.timeline.add(machine.id, "fetches a snapshot from", offer.from());
+    simulation.timeline.add(machine.id, "fetches a snapshot from", offer.from());
     int delay = random.nextInt(1, MAX_FETCH_DELAY);
-    world.schedule.in(delay, () -> session.ended = true);
+    simulation.schedule.in(delay, () -> session.ended = true);
     later(
         delay,
         () -> {
-          boolean whole = source.machine.isLiving(source) && random.nextInt(8) > 0;
+          boolean whole = source.machine.isCurrentProcess(source) && random.nextInt(8) > 0;
           fetchEnded(offer, whole ? KvStateMachine.open(copy) : null, copy);
         });
   }
 
   private void fetchEnded(SnapshotOffer offer, @Nullable KvStateMachine content, MemoryStore copy) {
     if (content == null) {
-      world.timeline.add(machine.id, "fails to fetch", offer.snapshot());
+      simulation.timeline.add(machine.id, "fails to fetch", offer.snapshot());
       post(replica -> replica.snapshotFailed(offer));
       return;
     }
@@ -501,7 +502,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
         new Snapshot(
             new LogPosition(content.appliedTerm(), content.appliedIndex()),
             cluster(content).membership());
-    world.timeline.add(machine.id, "has fetched", snapshot);
+    simulation.timeline.add(machine.id, "has fetched", snapshot);
     fetched.put(snapshot, copy);
     post(replica -> replica.snapshotFetched(offer, snapshot));
   }
@@ -522,12 +523,13 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   public void answer(Caller caller, Answer answer) {
     switch (caller) {
       case Replica.OwnRequest own -> post(replica -> replica.ownAnswer(own, answer));
-      case KvClients.Call call -> world.clients.answered(call, answer);
-      case LeaseClients.Grant grant -> world.leases.answered(grant, answer);
-      case LeaseClients.Confirmation confirmation -> world.leases.answered(confirmation, answer);
-      case LeaseClients.TakingBack asked -> world.leases.answered(asked, answer);
-      case LessorsOwn _ -> lessor.sure();
-      case Operator operator -> world.timeline.add(machine.id, operator.what(), answer);
+      case KvClients.Call call -> simulation.clients.answered(call, answer);
+      case LeaseClients.Grant grant -> simulation.leases.answered(grant, answer);
+      case LeaseClients.Confirmation confirmation ->
+          simulation.leases.answered(confirmation, answer);
+      case LeaseClients.AwaitingCheckpoint asked -> simulation.leases.answered(asked, answer);
+      case LessorsOwn _ -> lessor.leadershipChecked();
+      case Operator operator -> simulation.timeline.add(machine.id, operator.what(), answer);
       default -> throw new IllegalStateException("a stranger asked: " + caller);
     }
   }
@@ -537,8 +539,8 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
 
   @Override
   public void leadershipChanged(Leadership leadership) {
-    world.timeline.add(machine.id, "knows", leadership);
-    world.oracle.leads(machine.id, leadership);
+    simulation.timeline.add(machine.id, "knows", leadership);
+    simulation.oracle.leads(machine.id, leadership);
     boolean leads = leadership.role() == RoleName.LEADER;
     if (leads) {
       logStage.checkCompleteIn(leadership.term());
@@ -554,7 +556,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
 
   @Override
   public void clusterChanged(Cluster cluster) {
-    world.timeline.add(machine.id, "members are", cluster.membership());
+    simulation.timeline.add(machine.id, "members are", cluster.membership());
   }
 
   @Override
@@ -562,16 +564,16 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
 
   @Override
   public void removed() {
-    later(1, this::leaveOnceSpared);
+    later(1, this::stopOnceRemovalIsKnown);
   }
 
   /// A removed member keeps running until the others know, because they may need its vote until
   /// then.
-  private void leaveOnceSpared() {
-    if (world.canSpare(machine.id, applyStage)) {
-      machine.leave();
+  private void stopOnceRemovalIsKnown() {
+    if (simulation.majorityKnowsOfRemoval(machine.id, applyStage)) {
+      machine.retire();
     } else {
-      later(random.nextInt(50, 500), this::leaveOnceSpared);
+      later(random.nextInt(50, 500), this::stopOnceRemovalIsKnown);
     }
   }
 }

@@ -15,33 +15,33 @@ final class SimulatedWatcher {
   private static final EventQuery.Bounds SMALL_PAGES = new EventQuery.Bounds(3, 1 << 20, 5);
 
   private final int number;
-  private final Simulation world;
+  private final Simulation simulation;
   private @Nullable SimulatedProcess followed;
 
   /// All changes up to here were seen.
   private long seenUpTo = 1;
 
-  SimulatedWatcher(int number, Simulation world) {
+  SimulatedWatcher(int number, Simulation simulation) {
     this.number = number;
-    this.world = world;
+    this.simulation = simulation;
   }
 
   /// Switches to another member.
-  void moveTo(SimulatedProcess life) {
-    followed = life;
-    catchUp(life.state().view());
+  void moveTo(SimulatedProcess process) {
+    followed = process;
+    catchUp(process.state().view());
   }
 
   /// Moves only if the member it follows is gone.
   void moveIfLost(List<SimulatedProcess> living, RandomGenerator random) {
     SimulatedProcess now = followed;
-    if ((now == null || !now.machine.isLiving(now)) && !living.isEmpty()) {
+    if ((now == null || !now.machine.isCurrentProcess(now)) && !living.isEmpty()) {
       moveTo(living.get(random.nextInt(living.size())));
     }
   }
 
-  void applied(SimulatedProcess life, @Nullable List<Event> events, ReadView view) {
-    if (life != followed || view.revision() <= seenUpTo) {
+  void applied(SimulatedProcess process, @Nullable List<Event> events, ReadView view) {
+    if (process != followed || view.revision() <= seenUpTo) {
       return;
     }
     if (events == null) {
@@ -52,9 +52,9 @@ final class SimulatedWatcher {
     }
   }
 
-  void restored(SimulatedProcess life, ReadView view) {
-    if (life == followed) {
-      if (world.bug == PlantedBug.WATCH_GAP_AT_RESTORE) {
+  void restored(SimulatedProcess process, ReadView view) {
+    if (process == followed) {
+      if (simulation.bug == PlantedBug.WATCH_GAP_AT_RESTORE) {
         see(List.of(), Math.max(seenUpTo, view.revision()));
       } else {
         catchUp(view);
@@ -70,7 +70,7 @@ final class SimulatedWatcher {
             see(events, nextRevision - 1);
         case Outcome.RevisionCompacted(long compactRevision) -> {
           seenUpTo = compactRevision - 1;
-          world.oracle.watchedFrom(number, compactRevision);
+          simulation.oracle.watchedFrom(number, compactRevision);
         }
         case Outcome other -> throw new IllegalStateException("no events but " + other);
       }
@@ -78,7 +78,7 @@ final class SimulatedWatcher {
   }
 
   private void see(List<Event> events, long upTo) {
-    world.oracle.watched(number, events, upTo);
+    simulation.oracle.watched(number, events, upTo);
     seenUpTo = upTo;
   }
 }

@@ -47,7 +47,7 @@ public final class Simulation {
   private final RandomGenerator random;
   private final List<SimulatedMachine> machines = new ArrayList<>();
   private final List<SimulatedWatcher> watchers = new ArrayList<>();
-  private boolean calm;
+  private boolean faultsEnded;
   private long lastBackgroundValue;
 
   /// The statistics of one run, which show that it exercised the cluster.
@@ -74,7 +74,7 @@ public final class Simulation {
     this.bug = bug;
     this.randomness = new Randomness(plan.seed());
     this.random = randomness.stream(Randomness.Purpose.CLIENTS, 0);
-    this.network = new SimulatedNetwork(schedule, randomness, plan.climate());
+    this.network = new SimulatedNetwork(schedule, randomness, plan.faultProfile());
     this.clients = new KvClients(this);
     this.leases = new LeaseClients(this);
     for (int i = 0; i < SimulationPlan.WATCHERS; i++) {
@@ -121,7 +121,7 @@ public final class Simulation {
 
   /// Kills the leader's process, which breaks all connections to it. A new leader must be elected
   /// within `maxTicks`.
-  static void runLeaderDeath(long seed, int members, int maxTicks) {
+  static void runLeaderCrash(long seed, int members, int maxTicks) {
     var simulation =
         new Simulation(
             new SimulationPlan(seed, FaultProfile.fair(members), List.of()), PlantedBug.NONE);
@@ -132,7 +132,7 @@ public final class Simulation {
 
   private void found() {
     List<MemberRecord> founders = new ArrayList<>();
-    for (int i = 1; i <= plan.climate().members(); i++) {
+    for (int i = 1; i <= plan.faultProfile().members(); i++) {
       founders.add(
           new MemberRecord(new MemberId(i), urls(i), false, MemberRecord.Attributes.UNPUBLISHED));
     }
@@ -145,7 +145,7 @@ public final class Simulation {
   }
 
   RaftConfig raftConfig(MemberId id) {
-    if (!plan.climate().smallLimits()) {
+    if (!plan.faultProfile().smallLimits()) {
       return RaftConfig.standard(id, ELECTION_TICKS, 1);
     }
     return new RaftConfig(id, ELECTION_TICKS, 1, 200, 3, 800, 2_000, 400, 300, 2, 8, 20);
@@ -159,25 +159,25 @@ public final class Simulation {
         // Members may differ in this flag.
         id.value() % 2 == 0,
         HEALTH_TICKS,
-        plan.climate().smallLimits() ? 5 : 100,
+        plan.faultProfile().smallLimits() ? 5 : 100,
         1 << 20,
         1_000,
         2,
         true,
-        plan.climate().catchUpEntries());
+        plan.faultProfile().catchUpEntries());
   }
 
   int maxSyncDelay() {
-    return calm ? 2 : plan.climate().maxSyncDelay();
+    return faultsEnded ? 2 : plan.faultProfile().maxSyncDelay();
   }
 
   int maxApplyDelay() {
-    return calm ? 2 : plan.climate().maxApplyDelay();
+    return faultsEnded ? 2 : plan.faultProfile().maxApplyDelay();
   }
 
   /// Whether all faults have ended.
-  boolean isCalm() {
-    return calm;
+  boolean faultsHaveEnded() {
+    return faultsEnded;
   }
 
   List<SimulatedMachine> machines() {
@@ -188,21 +188,21 @@ public final class Simulation {
     return watchers;
   }
 
-  List<SimulatedProcess> lives() {
-    var lives = new ArrayList<SimulatedProcess>();
+  List<SimulatedProcess> processes() {
+    var processes = new ArrayList<SimulatedProcess>();
     for (SimulatedMachine machine : machines) {
-      SimulatedProcess life = machine.life();
-      if (life != null) {
-        lives.add(life);
+      SimulatedProcess process = machine.process();
+      if (process != null) {
+        processes.add(process);
       }
     }
-    return lives;
+    return processes;
   }
 
-  @Nullable SimulatedProcess life(MemberId id) {
+  @Nullable SimulatedProcess process(MemberId id) {
     for (SimulatedMachine machine : machines) {
       if (machine.id.equals(id)) {
-        return machine.life();
+        return machine.process();
       }
     }
     return null;
@@ -214,14 +214,14 @@ public final class Simulation {
 
   /// Hands a message to a member, if it runs.
   void deliver(MemberId from, MemberId to, PeerMessage message) {
-    SimulatedProcess life = life(to);
-    if (life != null) {
-      life.receive(from, message);
+    SimulatedProcess process = process(to);
+    if (process != null) {
+      process.receive(from, message);
     }
   }
 
   /// Whether a majority of the remaining voters durably knows of this member's removal.
-  boolean canSpare(MemberId leaver, SimulatedApplyStage state) {
+  boolean majorityKnowsOfRemoval(MemberId leaver, SimulatedApplyStage state) {
     Membership remaining = state.cluster().membership();
     long aware =
         machines.stream()
@@ -236,7 +236,7 @@ public final class Simulation {
   private void carryOut() {
     found();
     int next = 0;
-    for (int tick = 0; tick < plan.climate().ticks(); tick++) {
+    for (int tick = 0; tick < plan.faultProfile().ticks(); tick++) {
       while (next < plan.steps().size() && plan.steps().get(next).tick() <= tick) {
         carryOut(plan.steps().get(next++));
       }
@@ -249,7 +249,7 @@ public final class Simulation {
   void pass(int ticks) {
     for (int tick = 0; tick < ticks; tick++) {
       schedule.runUntil(schedule.now() + TICK);
-      watchers.forEach(watcher -> watcher.moveIfLost(lives(), random));
+      watchers.forEach(watcher -> watcher.moveIfLost(processes(), random));
     }
   }
 
@@ -257,33 +257,34 @@ public final class Simulation {
     long value = step.number() + 1L;
     switch (step.act()) {
       case PlanStep.Put(int member, int key) ->
-          through(member, life -> clients.put(life, key, value));
-      case PlanStep.Get(int member, int key) -> through(member, life -> clients.get(life, key));
+          through(member, process -> clients.put(process, key, value));
+      case PlanStep.Get(int member, int key) ->
+          through(member, process -> clients.get(process, key));
       case PlanStep.CompareAndSet(int member, int key) ->
-          through(member, life -> clients.compareAndSet(life, key, value));
+          through(member, process -> clients.compareAndSet(process, key, value));
       case PlanStep.Background background ->
-          through(background.member(), life -> propose(life, background));
+          through(background.member(), process -> propose(process, background));
       case PlanStep.Nonsense(int member, byte[] bytes) ->
           through(
               member,
-              life ->
-                  life.accept(
+              process ->
+                  process.accept(
                       Request.Proposal.of(
-                          life.ids.next(), bytes, new SimulatedProcess.Operator("nonsense"))));
+                          process.ids.next(), bytes, new SimulatedProcess.Operator("nonsense"))));
       case PlanStep.GrantLease(int member, int seconds) ->
-          through(member, life -> leases.grant(life, step.number(), seconds));
+          through(member, process -> leases.grant(process, step.number(), seconds));
       case PlanStep.RenewLease(int which) -> leases.renew(which);
       case PlanStep.MoveWatcher(int watcher, int member) -> {
-        SimulatedProcess life = machine(member).life();
-        if (life != null) {
-          watchers.get(watcher).moveTo(life);
+        SimulatedProcess process = machine(member).process();
+        if (process != null) {
+          watchers.get(watcher).moveTo(process);
         }
       }
       case PlanStep.AddMember(int member, boolean learner) ->
-          through(member, life -> addMember(life, learner));
+          through(member, process -> addMember(process, learner));
       case PlanStep.PromoteLearner(int member) -> through(member, this::promoteLearner);
       case PlanStep.RemoveMember(int member, int leaving) ->
-          through(member, life -> removeMember(life, leaving));
+          through(member, process -> removeMember(process, leaving));
       case PlanStep.Transfer(int target) -> transferTo(machine(target).id);
       case PlanStep.Stop(int member, int downFor) -> machine(member).stop(downFor);
       case PlanStep.Kill(int member, int downFor) -> crash(machine(member), false, downFor);
@@ -306,15 +307,15 @@ public final class Simulation {
 
   private void through(int member, java.util.function.Consumer<SimulatedProcess> act) {
     SimulatedMachine machine = machine(member);
-    SimulatedProcess life = machine.life();
-    if (life != null && machine.isActing()) {
-      act.accept(life);
+    SimulatedProcess process = machine.process();
+    if (process != null && machine.isActing()) {
+      act.accept(process);
     }
   }
 
   // Background clients and operators.
 
-  private void propose(SimulatedProcess life, PlanStep.Background background) {
+  private void propose(SimulatedProcess process, PlanStep.Background background) {
     long lease = 1L + background.number();
     Bytes key = Bytes.utf8("other" + background.number());
     Command command =
@@ -330,53 +331,53 @@ public final class Simulation {
           case DELETE -> new Command.DeleteRange(key, Bytes.EMPTY, true);
           case COMPACT ->
               new Command.Compact(
-                  Math.max(1, life.state().view().revision() - background.number()));
+                  Math.max(1, process.state().view().revision() - background.number()));
         };
-    long id = life.ids.next();
-    life.accept(
+    long id = process.ids.next();
+    process.accept(
         Request.Proposal.of(
             id,
             CommandCodec.encode(id, command),
             new SimulatedProcess.Operator(command.toString())));
   }
 
-  private void addMember(SimulatedProcess life, boolean learner) {
+  private void addMember(SimulatedProcess process, boolean learner) {
     if (machines.size() < MAX_MEMBERS) {
       var fresh = new MemberId(machines.size() + 1L);
-      change(life, new MembershipRequest.Add(fresh, urls(fresh.value()), learner));
+      change(process, new MembershipRequest.Add(fresh, urls(fresh.value()), learner));
       var machine = new SimulatedMachine(fresh, List.of(), this);
       machines.add(machine);
       machine.start();
     }
   }
 
-  private void promoteLearner(SimulatedProcess life) {
-    Membership members = life.state().cluster().membership();
+  private void promoteLearner(SimulatedProcess process) {
+    Membership members = process.state().cluster().membership();
     SimulatedProcess leader =
-        lives().stream().filter(SimulatedProcess::isLeader).findFirst().orElse(life);
+        processes().stream().filter(SimulatedProcess::isLeader).findFirst().orElse(process);
     if (!members.learners().isEmpty()) {
       change(leader, new MembershipRequest.Promote(members.learners().getFirst()));
     }
   }
 
-  private void removeMember(SimulatedProcess life, int leaving) {
-    List<MemberId> voters = life.state().cluster().membership().voters();
+  private void removeMember(SimulatedProcess process, int leaving) {
+    List<MemberId> voters = process.state().cluster().membership().voters();
     if (voters.size() > 1) {
-      change(life, new MembershipRequest.Remove(voters.get(leaving % voters.size())));
+      change(process, new MembershipRequest.Remove(voters.get(leaving % voters.size())));
     }
   }
 
-  private void change(SimulatedProcess life, MembershipRequest request) {
-    timeline.add("operator", "asks member", life.machine.id, request);
-    life.accept(
+  private void change(SimulatedProcess process, MembershipRequest request) {
+    timeline.add("operator", "asks member", process.machine.id, request);
+    process.accept(
         new Request.ChangeMembership(
-            life.ids.next(), request, new SimulatedProcess.Operator(request.toString())));
+            process.ids.next(), request, new SimulatedProcess.Operator(request.toString())));
   }
 
   void transferTo(MemberId target) {
-    for (SimulatedProcess life : lives()) {
-      if (life.isLeader() && life.machine.isActing()) {
-        life.accept(
+    for (SimulatedProcess process : processes()) {
+      if (process.isLeader() && process.machine.isActing()) {
+        process.accept(
             new Request.MoveLeadership(
                 target, new SimulatedProcess.Operator("transfer to " + target)));
       }
@@ -386,7 +387,7 @@ public final class Simulation {
   // Faults.
 
   private void crash(SimulatedMachine machine, boolean powerLoss, int downFor) {
-    if (machine.life() == null) {
+    if (machine.process() == null) {
       return;
     }
     if (powerLoss) {
@@ -394,7 +395,7 @@ public final class Simulation {
     } else {
       machine.kill(downFor);
     }
-    for (SimulatedProcess other : lives()) {
+    for (SimulatedProcess other : processes()) {
       if (random.nextBoolean()) {
         other.later(random.nextInt(1, TICK), () -> other.disconnected(machine.id));
       }
@@ -428,16 +429,16 @@ public final class Simulation {
   }
 
   private static void noticeBreak(SimulatedMachine machine, SimulatedMachine other) {
-    SimulatedProcess life = machine.life();
-    if (life != null) {
-      life.disconnected(other.id);
+    SimulatedProcess process = machine.process();
+    if (process != null) {
+      process.disconnected(other.id);
     }
   }
 
   private void heal() {
     timeline.add("all", "bad luck ends", "");
-    calm = true;
-    network.calm();
+    faultsEnded = true;
+    network.endFaults();
     machines.forEach(SimulatedMachine::recover);
   }
 
@@ -447,10 +448,10 @@ public final class Simulation {
     found();
     for (int tick = 0; tick < 40 * ELECTION_TICKS; tick++) {
       pass(1);
-      for (SimulatedProcess life : lives()) {
-        if (life.isLeader()) {
+      for (SimulatedProcess process : processes()) {
+        if (process.isLeader()) {
           pass(2);
-          return life;
+          return process;
         }
       }
     }
@@ -481,18 +482,19 @@ public final class Simulation {
     SimulatedProcess dead = electFirst();
     dead.machine.kill(Integer.MAX_VALUE);
     // Messages in flight arrive before the connection breaks.
-    schedule.runUntil(schedule.now() + plan.climate().maxDelay());
-    lives().forEach(life -> life.disconnected(dead.machine.id));
+    schedule.runUntil(schedule.now() + plan.faultProfile().maxDelay());
+    processes().forEach(process -> process.disconnected(dead.machine.id));
     pass(maxTicks);
     Invariant.check(
-        lives().stream().anyMatch(SimulatedProcess::isLeader), "a dead leader is replaced soon");
+        processes().stream().anyMatch(SimulatedProcess::isLeader),
+        "a dead leader is replaced soon");
   }
 
   /// The current status of each member, one per line.
   private String statuses() {
     StringBuilder text = new StringBuilder();
     for (SimulatedMachine machine : machines) {
-      SimulatedProcess life = machine.life();
+      SimulatedProcess process = machine.process();
       text.append(machine.id)
           .append(": ")
           .append(
@@ -500,7 +502,7 @@ public final class Simulation {
                   ? "left"
                   : machine.isBroken()
                       ? "has lost its log"
-                      : life == null ? "is down" : life.status())
+                      : process == null ? "is down" : process.status())
           .append('\n');
     }
     return text.toString();

@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /// All steps of one run. The seed and the plan determine the run completely.
-record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
+record SimulationPlan(long seed, FaultProfile faultProfile, List<PlanStep> steps) {
   /// Few enough for contention on each key, and enough to keep each history quick to check.
   static final int KEYS = 3;
 
@@ -26,10 +26,10 @@ record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
   /// The seed's plan without the checked leases.
   static SimulationPlan withoutLeases(long seed) {
     RandomGenerator random = new Randomness(seed).stream(Randomness.Purpose.PLAN, 0);
-    FaultProfile climate = FaultProfile.draw(random);
-    List<PlanStep> steps = new Drawing(random, climate).steps();
-    maybeAddBitFlip(steps, climate, new Randomness(seed).stream(Randomness.Purpose.PLAN, 1));
-    return new SimulationPlan(seed, climate, steps);
+    FaultProfile faultProfile = FaultProfile.draw(random);
+    List<PlanStep> steps = new Drawing(random, faultProfile).steps();
+    maybeAddBitFlip(steps, faultProfile, new Randomness(seed).stream(Randomness.Purpose.PLAN, 1));
+    return new SimulationPlan(seed, faultProfile, steps);
   }
 
   private SimulationPlan withLeases(RandomGenerator random) {
@@ -38,7 +38,7 @@ record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
     var merged = new ArrayList<PlanStep>();
     int number = steps.size();
     int next = 0;
-    for (int tick = 0; tick < climate.ticks(); tick++) {
+    for (int tick = 0; tick < faultProfile.ticks(); tick++) {
       while (next < steps.size() && steps.get(next).tick() <= tick) {
         merged.add(steps.get(next++));
       }
@@ -52,16 +52,17 @@ record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
         merged.add(new PlanStep(number++, tick, new PlanStep.RenewLease(random.nextInt(1 << 10))));
       }
     }
-    return new SimulationPlan(seed, climate, merged);
+    return new SimulationPlan(seed, faultProfile, merged);
   }
 
   /// Adds at most one bit flip, and only if the cluster keeps its quorum without that member.
   private static void maybeAddBitFlip(
-      List<PlanStep> steps, FaultProfile climate, RandomGenerator random) {
-    if (climate.members() >= 3 && random.nextInt(3) == 0) {
-      int tick = random.nextInt(climate.ticks());
+      List<PlanStep> steps, FaultProfile faultProfile, RandomGenerator random) {
+    if (faultProfile.members() >= 3 && random.nextInt(3) == 0) {
+      int tick = random.nextInt(faultProfile.ticks());
       var flip =
-          new PlanStep.BitFlip(random.nextInt(climate.members()), random.nextInt(1 << 20), TICK);
+          new PlanStep.BitFlip(
+              random.nextInt(faultProfile.members()), random.nextInt(1 << 20), TICK);
       int place = 0;
       while (place < steps.size() && steps.get(place).tick() <= tick) {
         place++;
@@ -77,7 +78,7 @@ record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
   /// Draws steps: first how frequent each kind is in this run, then tick by tick.
   private static final class Drawing {
     private final RandomGenerator random;
-    private final FaultProfile climate;
+    private final FaultProfile faultProfile;
     private final List<PlanStep> steps = new ArrayList<>();
     private final double writes;
     private final double reads;
@@ -99,9 +100,9 @@ record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
     private final double flush;
     private int tick;
 
-    Drawing(RandomGenerator random, FaultProfile climate) {
+    Drawing(RandomGenerator random, FaultProfile faultProfile) {
       this.random = random;
-      this.climate = climate;
+      this.faultProfile = faultProfile;
       writes = random.nextDouble(0.05, 0.8);
       reads = random.nextDouble(0.05, 0.8);
       swaps = random.nextDouble(0.05, 0.5);
@@ -123,10 +124,10 @@ record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
     }
 
     List<PlanStep> steps() {
-      for (tick = 0; tick < climate.ticks(); tick++) {
+      for (tick = 0; tick < faultProfile.ticks(); tick++) {
         drawClients();
         drawOperators();
-        drawBadLuck();
+        drawFaults();
       }
       return steps;
     }
@@ -175,7 +176,7 @@ record SimulationPlan(long seed, FaultProfile climate, List<PlanStep> steps) {
           : new PlanStep.PromoteLearner(member());
     }
 
-    private void drawBadLuck() {
+    private void drawFaults() {
       maybe(kill, () -> new PlanStep.Kill(member(), duration(60)));
       maybe(powerLoss, () -> new PlanStep.PowerLoss(member(), duration(60)));
       maybe(

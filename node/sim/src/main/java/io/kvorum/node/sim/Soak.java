@@ -27,7 +27,7 @@ final class Soak {
   private long ticks;
   private long operations;
   private long undecided;
-  private double toldAt;
+  private double lastReportAt;
 
   /// The limits of a soak.
   ///
@@ -51,8 +51,8 @@ final class Soak {
         seed++) {
       runOne(seed);
       done++;
-      if (elapsedSeconds() - toldAt >= PROGRESS_SECONDS) {
-        toldAt = elapsedSeconds();
+      if (elapsedSeconds() - lastReportAt >= PROGRESS_SECONDS) {
+        lastReportAt = elapsedSeconds();
         out.println(progress());
       }
     }

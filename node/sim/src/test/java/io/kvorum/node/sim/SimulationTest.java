@@ -89,15 +89,16 @@ class SimulationTest {
           SimulationPlan plan = SimulationPlan.of(seed);
           var commands = new AnyCommands(random);
           var steps = new ArrayList<>(plan.steps());
-          for (int tick = 0; tick < plan.climate().ticks(); tick++) {
+          for (int tick = 0; tick < plan.faultProfile().ticks(); tick++) {
             byte[] bytes = commands.next();
             if (CommandCodec.problem(bytes).isPresent()) {
-              var nonsense = new PlanStep.Nonsense(random.nextInt(plan.climate().members()), bytes);
+              var nonsense =
+                  new PlanStep.Nonsense(random.nextInt(plan.faultProfile().members()), bytes);
               steps.add(new PlanStep(steps.size(), tick, nonsense));
             }
           }
           steps.sort(Comparator.comparingInt(PlanStep::tick));
-          Simulation.run(plan.with(plan.climate(), steps), PlantedBug.NONE);
+          Simulation.run(plan.with(plan.faultProfile(), steps), PlantedBug.NONE);
         });
   }
 
@@ -179,7 +180,7 @@ class SimulationTest {
   @Test
   void deadLeader_isReplacedFarBelowAnElectionTimeout() {
     for (long seed = 1; seed <= 50; seed++) {
-      Simulation.runLeaderDeath(seed, new SplittableRandom(seed).nextInt(3, 6), 7);
+      Simulation.runLeaderCrash(seed, new SplittableRandom(seed).nextInt(3, 6), 7);
     }
   }
 }

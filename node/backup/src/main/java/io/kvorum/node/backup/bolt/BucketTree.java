@@ -28,11 +28,11 @@ record BucketTree(BoltBucket bucket, TreeSize size, long firstPage) {
   ///
   /// @throws IllegalStateException if the bucket's rows do not match its totals
   FreePages writeTo(PageWriter out) {
-    require(out.next() == firstPage, "begins elsewhere");
+    require(out.next() == firstPage, "it starts on a different page");
     PageList level = writeLeaves(out);
-    require(size.isOneLeaf() == (level.size() == 1), "has another number of leaves");
+    require(size.isOneLeaf() == (level.size() == 1), "it has a different number of leaves");
     if (size.isOneLeaf()) {
-      require(out.next() == endPage(), "has another length");
+      require(out.next() == endPage(), "it has a different length");
       return new FreePages(endPage(), endPage());
     }
     long levelStart = firstPage;
@@ -42,7 +42,7 @@ record BucketTree(BoltBucket bucket, TreeSize size, long firstPage) {
       levelStart = start;
     }
     long free = out.next();
-    require(free <= root(), "is too long");
+    require(free <= root(), "it needs more pages");
     out.writeEmptyUpTo(root());
     new BranchLevel(level, levelStart, size).writeTo(out);
     return new FreePages(free, root());
@@ -65,10 +65,10 @@ record BucketTree(BoltBucket bucket, TreeSize size, long firstPage) {
           leaf = newLeaf();
         }
         boolean first = leaf.isEmpty();
-        require(leaf.maybeAdd(walk), "has keys that do not ascend");
+        require(leaf.maybeAdd(walk), "its keys are not in ascending order");
         require(
             !first || before == null || Arrays.compareUnsigned(before, leaf.firstKey()) < 0,
-            "has keys that do not ascend");
+            "its keys are not in ascending order");
       }
     }
     bytes += leaf.bytes();
@@ -77,7 +77,7 @@ record BucketTree(BoltBucket bucket, TreeSize size, long firstPage) {
     BoltTotals totals = bucket.totals();
     require(
         rows == totals.rows() && bytes == rows * BoltFormat.ELEMENT_BYTES + totals.bytes(),
-        "has other rows");
+        "its row count or size differs");
     return leaves;
   }
 
@@ -91,11 +91,10 @@ record BucketTree(BoltBucket bucket, TreeSize size, long firstPage) {
     leaf.writeTo(out);
   }
 
-  private void require(boolean asExpected, String otherwise) {
+  private void require(boolean asExpected, String problem) {
     if (!asExpected) {
       throw new IllegalStateException(
-          "bucket %s %s than was counted before it was written"
-              .formatted(bucket.name(), otherwise));
+          "bucket %s does not match its planned layout: %s".formatted(bucket.name(), problem));
     }
   }
 }

@@ -85,7 +85,8 @@ final class BoltTest {
         BoltImage.layOut(List.of(new BoltBucket("rows", counted.totals(), found.rows())));
     assertThatThrownBy(() -> image.writeTo((_, _) -> {}))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("bucket rows has other rows");
+        .hasMessageContaining(
+            "bucket rows does not match its planned layout: its row count or size differs");
   }
 
   @Test

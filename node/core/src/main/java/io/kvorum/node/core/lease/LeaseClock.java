@@ -13,7 +13,7 @@ public final class LeaseClock {
   private long remainingSeconds;
 
   /// The number of checkpoints that were proposed but not applied. Some may be lost.
-  private int notesUnderWay;
+  private int pendingCheckpoints;
 
   private long deadlineNanos;
   private long nextCheckpointNanos = Long.MAX_VALUE;
@@ -32,7 +32,7 @@ public final class LeaseClock {
     RENEWED,
     /// Renewed, but an applied or pending checkpoint records less time. A future leader must not
     /// use that checkpoint.
-    RENEWED_AGAINST_NOTE,
+    RENEWED_AFTER_CHECKPOINT,
     /// The lease has expired, and its revocation is not applied yet.
     EXPIRED,
     GONE
@@ -54,16 +54,16 @@ public final class LeaseClock {
 
   /// Starts a checkpoint and returns the remaining seconds. The result is at least 1, because 0
   /// means the full TTL.
-  synchronized long note(long nowNanos) {
-    notesUnderWay++;
+  synchronized long startCheckpoint(long nowNanos) {
+    pendingCheckpoints++;
     return Math.max(1, Math.ceilDiv(deadlineNanos - nowNanos, LeaseSettings.NANOS_PER_SECOND));
   }
 
   /// Records an applied checkpoint; 0 means the full TTL.
   synchronized void checkpointed(long seconds) {
     remainingSeconds = seconds;
-    boolean isNote = seconds > 0;
-    notesUnderWay = Math.max(0, notesUnderWay - (isNote ? 1 : 0));
+    boolean isPartial = seconds > 0;
+    pendingCheckpoints = Math.max(0, pendingCheckpoints - (isPartial ? 1 : 0));
   }
 
   /// The time that a new leader starts with: the last checkpoint, or else the full TTL.
@@ -73,7 +73,7 @@ public final class LeaseClock {
 
   /// Starts the clock in a new term. Pending checkpoints of earlier terms can no longer be applied.
   synchronized void begin(long untilNanos) {
-    notesUnderWay = 0;
+    pendingCheckpoints = 0;
     runUntil(untilNanos);
   }
 
@@ -92,8 +92,8 @@ public final class LeaseClock {
     return switch (state) {
       case RUNNING -> {
         deadlineNanos = nowNanos + LeaseSettings.nanos(ttlSeconds);
-        boolean noted = remainingSeconds > 0 || notesUnderWay > 0;
-        yield noted ? Renewal.RENEWED_AGAINST_NOTE : Renewal.RENEWED;
+        boolean hasCheckpoint = remainingSeconds > 0 || pendingCheckpoints > 0;
+        yield hasCheckpoint ? Renewal.RENEWED_AFTER_CHECKPOINT : Renewal.RENEWED;
       }
       case EXPIRED -> Renewal.EXPIRED;
       case REVOKED -> Renewal.GONE;

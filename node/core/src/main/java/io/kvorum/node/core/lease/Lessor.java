@@ -85,10 +85,10 @@ public final class Lessor {
   /// What the caller of `tick` must do.
   public sealed interface Tick {
     /// Nothing: this member is not the leader, or is still confirming its leadership.
-    record Rest() implements Tick {}
+    record Idle() implements Tick {}
 
-    /// The tick came late, so confirm leadership with a quorum. Then call `sure`, whatever the
-    /// result.
+    /// The tick came late, so confirm leadership with a quorum. Then call `leadershipChecked`,
+    /// whatever the result.
     record Unsure() implements Tick {}
 
     /// Propose these commands. They are valid only in `term`.
@@ -103,7 +103,8 @@ public final class Lessor {
       switch (outcome) {
         case Outcome.LeaseGranted(_, Lease lease) -> granted(lease, nowNanos);
         case Outcome.LeaseRevoked(_, long id, _) -> revoked(id);
-        case Outcome.LeaseCheckpointed(_, List<Lease> leases) -> leases.forEach(this::noted);
+        case Outcome.LeaseCheckpointed(_, List<Lease> leases) ->
+            leases.forEach(this::checkpointApplied);
         default -> {}
       }
     }
@@ -131,7 +132,7 @@ public final class Lessor {
     }
   }
 
-  private void noted(Lease lease) {
+  private void checkpointApplied(Lease lease) {
     LeaseClock clock = clocks.get(lease.id());
     if (clock != null) {
       clock.checkpointed(lease.remainingSeconds());
@@ -146,7 +147,7 @@ public final class Lessor {
       gone.remove(lease.id());
       LeaseClock clock = clocks.get(lease.id());
       if (clock != null && clock.ttlSeconds() == lease.ttlSeconds()) {
-        noted(lease);
+        checkpointApplied(lease);
       } else {
         revoked(lease.id());
         granted(lease, nowNanos);
@@ -230,10 +231,10 @@ public final class Lessor {
     long term = leadingTerm;
     if (term == 0) {
       unscheduled.clear();
-      return new Tick.Rest();
+      return new Tick.Idle();
     }
     if (unsure) {
-      return new Tick.Rest();
+      return new Tick.Idle();
     }
     if (late > settings.stallNanos()) {
       unsure = true;
@@ -243,7 +244,7 @@ public final class Lessor {
   }
 
   /// The leadership check has finished or failed. A deposed leader learns that through `follow`.
-  public void sure() {
+  public void leadershipChecked() {
     unsure = false;
   }
 
@@ -269,7 +270,7 @@ public final class Lessor {
     }
     if (clock.nextCheckpointNanos() <= now) {
       clock.checkpointAt(now + settings.checkpointNanos());
-      checkpoints.add(new Remaining(clock.id(), clock.note(now)));
+      checkpoints.add(new Remaining(clock.id(), clock.startCheckpoint(now)));
     }
     schedule(clock, now);
   }
@@ -300,11 +301,11 @@ public final class Lessor {
 
   /// The result of a renewal.
   public sealed interface Renewed {
-    /// The lease was renewed for `ttlSeconds`. If `isNoted`, a checkpoint in the log records less
-    /// time, and a new leader might expire the lease early. The client's response must then wait
-    /// for a checkpoint of 0. That must be logged in `term`, so that any new leader sees it before
-    /// it starts the clocks.
-    record Running(long ttlSeconds, boolean isNoted, long term) implements Renewed {}
+    /// The lease was renewed for `ttlSeconds`. If `isCheckpointed`, a checkpoint in the log records
+    /// less time, and a new leader might expire the lease early. The client's response must then
+    /// wait for a checkpoint of 0. That must be logged in `term`, so that any new leader sees it
+    /// before it starts the clocks.
+    record Running(long ttlSeconds, boolean isCheckpointed, long term) implements Renewed {}
 
     /// The lease has expired, but is not revoked yet.
     record Expiring(LeaseClock clock) implements Renewed {}
@@ -349,7 +350,7 @@ public final class Lessor {
     }
     return switch (clock.renew(nowNanos)) {
       case RENEWED -> new Renewed.Running(clock.ttlSeconds(), false, term);
-      case RENEWED_AGAINST_NOTE -> new Renewed.Running(clock.ttlSeconds(), true, term);
+      case RENEWED_AFTER_CHECKPOINT -> new Renewed.Running(clock.ttlSeconds(), true, term);
       case EXPIRED -> new Renewed.Expiring(clock);
       case GONE -> new Renewed.Unknown();
     };

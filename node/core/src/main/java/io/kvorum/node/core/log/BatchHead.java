@@ -66,7 +66,7 @@ record BatchHead(
   /// Whether the offset holds a head that was written for this segment of this log. The cheap
   /// checks come first, because recovery calls this for every aligned offset after the end of the
   /// log.
-  static boolean stands(ByteBuffer buffer, int at, long salt, long segment, int recordOffset) {
+  static boolean isValidAt(ByteBuffer buffer, int at, long salt, long segment, int recordOffset) {
     int body = buffer.getInt(at + 12);
     long durableSegment = buffer.getLong(at + 16);
     int durableOffset = buffer.getInt(at + 24);

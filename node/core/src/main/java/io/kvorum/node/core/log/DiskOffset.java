@@ -9,7 +9,7 @@ record DiskOffset(long segment, int offset) implements Comparable<DiskOffset> {
     return bySegment != 0 ? bySegment : Integer.compare(offset, other.offset);
   }
 
-  boolean isBehind(DiskOffset other) {
+  boolean isAfter(DiskOffset other) {
     return compareTo(other) > 0;
   }
 }

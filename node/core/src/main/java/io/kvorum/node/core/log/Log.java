@@ -41,7 +41,7 @@ public final class Log implements LogView, AutoCloseable {
   private final LogIdentity identity;
   private final long salt;
   private final SparePool pool;
-  private final Runnable maintenanceWanted;
+  private final Runnable requestMaintenance;
   private final Recovered recovered;
 
   private final Object monitor = new Object();
@@ -93,19 +93,19 @@ public final class Log implements LogView, AutoCloseable {
   /// Creates a log that begins after a position: `LogPosition.ZERO`, or that of a snapshot.
   ///
   /// @param salt a random number, which clients cannot know
-  /// @param maintenanceWanted is called, from any thread, when `maintain` has work to do
+  /// @param requestMaintenance is called, from any thread, when `maintain` has work to do
   public static Log create(
       SegmentFiles files,
       LogOptions options,
       LogIdentity identity,
       long salt,
       LogPosition start,
-      Runnable maintenanceWanted) {
+      Runnable requestMaintenance) {
     if (isIn(files)) {
       throw new RefusedLogException(
           RefusedLogException.Reason.NOT_OURS, "there is already a log in " + files.path());
     }
-    return new Log(files, options, identity, salt, start, maintenanceWanted);
+    return new Log(files, options, identity, salt, start, requestMaintenance);
   }
 
   /// Opens the log of this member and syncs the recovered content.
@@ -113,8 +113,8 @@ public final class Log implements LogView, AutoCloseable {
   /// @throws DamagedLogException if durable data is missing or altered; nothing has been changed
   /// @throws RefusedLogException if the log is another member's or a newer program's
   public static Log open(
-      SegmentFiles files, LogOptions options, LogIdentity identity, Runnable maintenanceWanted) {
-    return new Log(new Recovery(files, options, identity), files, options, maintenanceWanted);
+      SegmentFiles files, LogOptions options, LogIdentity identity, Runnable requestMaintenance) {
+    return new Log(new Recovery(files, options, identity), files, options, requestMaintenance);
   }
 
   private Log(
@@ -123,11 +123,11 @@ public final class Log implements LogView, AutoCloseable {
       LogIdentity identity,
       long salt,
       LogPosition start,
-      Runnable maintenanceWanted) {
+      Runnable requestMaintenance) {
     this.files = files;
     this.identity = identity;
     this.salt = salt;
-    this.maintenanceWanted = maintenanceWanted;
+    this.requestMaintenance = requestMaintenance;
     pool = new SparePool(files, options);
     contents = new LogContents(start, options.recentBytes());
     hardState = atLeast(NOTHING_WRITTEN, start.index());
@@ -138,9 +138,9 @@ public final class Log implements LogView, AutoCloseable {
   }
 
   private Log(
-      Recovery recovery, SegmentFiles files, LogOptions options, Runnable maintenanceWanted) {
+      Recovery recovery, SegmentFiles files, LogOptions options, Runnable requestMaintenance) {
     this.files = files;
-    this.maintenanceWanted = maintenanceWanted;
+    this.requestMaintenance = requestMaintenance;
     SegmentHeader newest = recovery.newestHeader();
     identity = newest.identity();
     salt = newest.salt();
@@ -276,12 +276,12 @@ public final class Log implements LogView, AutoCloseable {
       }
     }
     if (retiredSome) {
-      maintenanceWanted.run();
+      requestMaintenance.run();
     }
   }
 
   private void syncActive() {
-    if (end.isBehind(durable)) {
+    if (end.isAfter(durable)) {
       fatal(() -> active().file.sync());
       durable = end;
     }
@@ -315,7 +315,7 @@ public final class Log implements LogView, AutoCloseable {
     syncActive();
     beginSegment(
         recordBytes, end, endCrc, new LogPosition(batch.previousTerm(), batch.firstIndex() - 1));
-    maintenanceWanted.run();
+    requestMaintenance.run();
   }
 
   /// Starts the next segment, with room for a record of this size. The previous segment must be
@@ -363,7 +363,7 @@ public final class Log implements LogView, AutoCloseable {
       retiredSome = retireCompacted();
     }
     if (retiredSome) {
-      maintenanceWanted.run();
+      requestMaintenance.run();
     }
   }
 
@@ -401,7 +401,7 @@ public final class Log implements LogView, AutoCloseable {
       }
       contents.restart(snapshot);
     }
-    maintenanceWanted.run();
+    requestMaintenance.run();
   }
 
   /// Does one bounded step of background work, so that `append` need not wait: it prepares the next

@@ -34,13 +34,13 @@ final class LongTable {
     Invariant.check(row.length == columns, "columns", row.length, columns);
     Invariant.check(isEmpty() || get(size() - 1, 0) < row[0], "rows must ascend", row[0], size());
     if ((end + 1) * columns > cells.length) {
-      makeRoom();
+      ensureCapacity();
     }
     System.arraycopy(row, 0, cells, end * columns, columns);
     end++;
   }
 
-  private void makeRoom() {
+  private void ensureCapacity() {
     int rows = size();
     long[] source = cells;
     if (2 * rows * columns > cells.length) {

@@ -52,7 +52,7 @@ final class RecordCursor {
       offset += head.recordBytes();
       head = null;
     }
-    BatchHead found = headHere();
+    BatchHead found = headAtOffset();
     if (found == null || !available(found.recordBytes())) {
       return false;
     }
@@ -65,8 +65,8 @@ final class RecordCursor {
   }
 
   /// Whether a valid head is at the offset, even if its body is damaged.
-  boolean headStands() {
-    return headHere() != null;
+  boolean hasValidHead() {
+    return headAtOffset() != null;
   }
 
   /// Scans the following aligned offsets for a valid head, even one with a damaged body. The head
@@ -84,19 +84,19 @@ final class RecordCursor {
         // Blank disk. A head's two CRCs are both zero only once in 2^64 times.
         continue;
       }
-      BatchHead found = headHere();
+      BatchHead found = headAtOffset();
       if (found != null) {
         return found;
       }
     }
   }
 
-  private @Nullable BatchHead headHere() {
+  private @Nullable BatchHead headAtOffset() {
     if (!available(BatchHead.BYTES)) {
       return null;
     }
     int at = offset - windowOffset;
-    return BatchHead.stands(window, at, salt, segment, offset)
+    return BatchHead.isValidAt(window, at, salt, segment, offset)
         ? BatchHead.decode(window, at)
         : null;
   }

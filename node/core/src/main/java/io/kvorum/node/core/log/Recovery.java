@@ -217,12 +217,12 @@ final class Recovery {
   }
 
   private void checkTail(RecordCursor cursor, SegmentFile file) {
-    boolean torn = cursor.headStands();
+    boolean torn = cursor.hasValidHead();
     for (BatchHead head = cursor.nextHeadAnywhere();
         head != null;
         head = cursor.nextHeadAnywhere()) {
       torn = true;
-      if (head.durable().isBehind(end)) {
+      if (head.durable().isAfter(end)) {
         throw new DamagedLogException(
             file.path(),
             end.offset(),

@@ -87,14 +87,14 @@ final class Follower implements Role {
   }
 
   /// Whether it has heard from its leader recently, and so refuses to vote.
-  boolean hearsLeader() {
+  boolean hasRecentLeaderContact() {
     return !leader.isNone()
         && suspectedFor < silence()
         && electionElapsed < raft.config.electionTicks();
   }
 
   /// Handles any message from the leader of the current term.
-  void hear(MemberId from) {
+  void onLeaderMessage(MemberId from) {
     Invariant.check(leader.isNone() || leader.equals(from), "one leader in a term", from);
     leader = from;
     electionElapsed = 0;
@@ -110,7 +110,7 @@ final class Follower implements Role {
 
   /// Shortens the election timeout but keeps its random part. A live leader is heard before the
   /// campaign; if its messages are lost, the members that hear it refuse their votes.
-  void hastenElection() {
+  void shortenElectionTimeout() {
     if (leader.isNone()) {
       electionElapsed = Math.max(electionElapsed, raft.config.electionTicks() - silence());
     }

@@ -47,10 +47,10 @@ final class Leader implements Role {
     this.unsettled = new UnsettledProposals(config.maxUnsettledBytes());
     this.firstOwnIndex = log.lastIndex() + 1;
     this.pendingMembershipIndex = firstOwnIndex;
-    meetPeers();
+    updatePeers();
   }
 
-  private void meetPeers() {
+  private void updatePeers() {
     List<MemberId> others = new ArrayList<>(raft.membership().voters());
     others.addAll(raft.membership().learners());
     others.remove(config.self());
@@ -97,7 +97,7 @@ final class Leader implements Role {
     quorumCheckElapsed++;
     if (quorumCheckElapsed >= config.electionTicks()) {
       quorumCheckElapsed = 0;
-      if (!hearsQuorum()) {
+      if (!isQuorumActive()) {
         raft.becomeFollower(raft.term(), MemberId.NONE);
         return;
       }
@@ -113,7 +113,7 @@ final class Leader implements Role {
     }
   }
 
-  private boolean hearsQuorum() {
+  private boolean isQuorumActive() {
     int heard = raft.membership().isVoter(config.self()) ? 1 : 0;
     for (Peer peer : peers) {
       heard += peer.isActive() && raft.membership().isVoter(peer.id) ? 1 : 0;
@@ -154,7 +154,7 @@ final class Leader implements Role {
 
   private void sendHeartbeat(Peer peer, long round) {
     long commit = Math.min(peer.match(), log.committed());
-    peer.tellCommit(commit);
+    peer.sendCommit(commit);
     raft.outbox.send(peer.id, new Message.Heartbeat(raft.term(), commit, round));
   }
 
@@ -226,7 +226,7 @@ final class Leader implements Role {
         "followers hold what was sent",
         reply.match(),
         log.lastIndex());
-    peer.heard();
+    peer.markActive();
     boolean canContinue = log.term(Math.max(peer.match(), reply.match())) != LogView.UNKNOWN_TERM;
     peer.accepted(reply.match(), canContinue);
     maySend = true;
@@ -242,7 +242,7 @@ final class Leader implements Role {
       return;
     }
     Peer peer = known.get();
-    peer.heard();
+    peer.markActive();
     LogPosition hint = reply.hint();
     LogPosition agreement = log.lastNotAbove(hint.term(), hint.index(), peer.match());
     peer.rejected(reply.rejected(), agreement.index());
@@ -255,7 +255,7 @@ final class Leader implements Role {
       return;
     }
     Peer peer = known.get();
-    peer.heard();
+    peer.markActive();
     peer.heartbeatReplied(reply.round());
     maySend = true;
     confirmReads();
@@ -280,7 +280,7 @@ final class Leader implements Role {
   void on(MemberId from, Message.ReadIndexRequest request) {
     Optional<Peer> known = peer(from);
     if (known.isPresent()) {
-      known.get().heard();
+      known.get().markActive();
       reads.add(from, request.contextId());
     }
   }
@@ -365,7 +365,7 @@ final class Leader implements Role {
   Optional<MemberId> bestSuccessor() {
     Peer best = null;
     for (Peer peer : peers) {
-      boolean fit = raft.membership().isVoter(peer.id) && peer.wasActiveLately();
+      boolean fit = raft.membership().isVoter(peer.id) && peer.isRecentlyActive();
       if (fit && (best == null || peer.match() > best.match())) {
         best = peer;
       }
@@ -386,10 +386,10 @@ final class Leader implements Role {
   void membershipChanged() {
     for (Peer peer : peers) {
       if (!raft.membership().contains(peer.id)) {
-        tellCommit(peer);
+        sendCommit(peer);
       }
     }
-    meetPeers();
+    updatePeers();
     maySend = true;
     if (!raft.membership().isVoter(config.self())) {
       resign();
@@ -403,7 +403,7 @@ final class Leader implements Role {
   }
 
   private void resign() {
-    peers.forEach(this::tellCommit);
+    peers.forEach(this::sendCommit);
     bestSuccessor().flatMap(this::peer).ifPresent(this::sendTimeoutNowIfComplete);
     raft.becomeFollower(raft.term(), MemberId.NONE);
   }
@@ -443,7 +443,7 @@ final class Leader implements Role {
           }
           sent++;
         }
-        tellCommit(peer);
+        sendCommit(peer);
       }
       case Progress.Snapshotting _ -> {}
     }
@@ -482,11 +482,11 @@ final class Leader implements Role {
     LogPosition previous = new LogPosition(log.term(previousIndex), previousIndex);
     Invariant.check(previous.term() != LogView.UNKNOWN_TERM, "what was sent has a term", previous);
     raft.outbox.send(peer.id, new Message.Append(raft.term(), previous, entries, log.committed()));
-    peer.tellCommit(Math.min(previousIndex + entries.size(), log.committed()));
+    peer.sendCommit(Math.min(previousIndex + entries.size(), log.committed()));
   }
 
   private void sendSnapshot(Peer peer) {
-    if (!peer.wasActiveLately()) {
+    if (!peer.isRecentlyActive()) {
       return; // the peer is inactive; a heartbeat reply shows when it is back
     }
     LogPosition position = new LogPosition(log.term(log.applied()), log.applied());
@@ -499,10 +499,10 @@ final class Leader implements Role {
     raft.outbox.send(peer.id, new Message.InstallSnapshot(raft.term(), snapshot));
   }
 
-  private void tellCommit(Peer peer) {
+  private void sendCommit(Peer peer) {
     long commit = Math.min(peer.match(), log.committed());
-    if (commit > peer.toldCommit()) {
-      peer.tellCommit(commit);
+    if (commit > peer.sentCommit()) {
+      peer.sendCommit(commit);
       raft.outbox.send(peer.id, new Message.Commit(raft.term(), commit));
     }
   }
@@ -510,10 +510,10 @@ final class Leader implements Role {
   /// The highest index that all active followers have. A follower that returns later is far behind
   /// anyway.
   @Override
-  public long lastUnasked() {
+  public long releasableIndex() {
     long index = Long.MAX_VALUE;
     for (Peer peer : peers) {
-      if (peer.wasActiveLately()) {
+      if (peer.isRecentlyActive()) {
         index = Math.min(index, peer.match());
       }
     }

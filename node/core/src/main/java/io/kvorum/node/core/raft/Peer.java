@@ -21,7 +21,7 @@ final class Peer {
   private long ackedRound;
 
   /// The highest commit index that it was sent and can use.
-  private long toldCommit;
+  private long sentCommit;
 
   /// Whether the leader has checked for a lost append since the last tick.
   private boolean checkedSinceTick;
@@ -44,19 +44,19 @@ final class Peer {
     return ackedRound;
   }
 
-  long toldCommit() {
-    return toldCommit;
+  long sentCommit() {
+    return sentCommit;
   }
 
   boolean isActive() {
     return active;
   }
 
-  boolean wasActiveLately() {
+  boolean isRecentlyActive() {
     return active || wasActive;
   }
 
-  void heard() {
+  void markActive() {
     active = true;
   }
 
@@ -70,8 +70,8 @@ final class Peer {
     checkedSinceTick = false;
   }
 
-  void tellCommit(long commit) {
-    toldCommit = Math.max(toldCommit, commit);
+  void sendCommit(long commit) {
+    sentCommit = Math.max(sentCommit, commit);
   }
 
   /// An append up to this index was sent.
@@ -170,6 +170,6 @@ final class Peer {
           case Progress.Replicating _ -> Status.State.REPLICATING;
           case Progress.Snapshotting _ -> Status.State.SNAPSHOTTING;
         };
-    return new Status.PeerStatus(id, learner, match, progress.next(), state, wasActiveLately());
+    return new Status.PeerStatus(id, learner, match, progress.next(), state, isRecentlyActive());
   }
 }

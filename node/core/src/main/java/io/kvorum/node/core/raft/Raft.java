@@ -59,7 +59,7 @@ public final class Raft {
 
   /// Handles a message, which may be stale, a duplicate or from a non-member.
   public void step(MemberId from, Message message) {
-    if (from.equals(config.self()) || isStrangersReply(from, message)) {
+    if (from.equals(config.self()) || isReplyFromNonMember(from, message)) {
       return;
     }
     if (message instanceof Message.PreVoteReply reply) {
@@ -79,7 +79,7 @@ public final class Raft {
   /// Whether this is a reply from a non-member. A removed member may not know of its removal and
   /// may have reached higher terms; it must not depose the leader. Requests are still accepted,
   /// because this member may not know the newest members.
-  private boolean isStrangersReply(MemberId from, Message message) {
+  private boolean isReplyFromNonMember(MemberId from, Message message) {
     return switch (message) {
       case Message.PreVoteReply _,
           Message.VoteReply _,
@@ -117,7 +117,7 @@ public final class Raft {
     switch (message) {
       case Message.PreVoteRequest _ -> {}
       case Message.PreVoteReply reply when reply.granted() -> {}
-      case Message.VoteRequest request when hearsLeader() && !request.transfer() -> {
+      case Message.VoteRequest request when hasRecentLeaderContact() && !request.transfer() -> {
         return false;
       }
       case Message.Append _,
@@ -140,10 +140,10 @@ public final class Raft {
     return true;
   }
 
-  private boolean hearsLeader() {
+  private boolean hasRecentLeaderContact() {
     return switch (role) {
       case Leader _ -> true;
-      case Follower follower -> follower.hearsLeader();
+      case Follower follower -> follower.hasRecentLeaderContact();
       case PreCandidate _, Candidate _ -> false;
     };
   }
@@ -207,7 +207,7 @@ public final class Raft {
 
   private void on(MemberId from, Message.PreVoteRequest request) {
     boolean wouldVote = request.term() > term || (request.term() == term && couldVoteFor(from));
-    boolean granted = !hearsLeader() && wouldVote && isUpToDate(request.last());
+    boolean granted = !hasRecentLeaderContact() && wouldVote && isUpToDate(request.last());
     long replyTerm = granted ? request.term() : term;
     outbox.send(from, preVoteReply(replyTerm, granted));
   }
@@ -240,7 +240,7 @@ public final class Raft {
   private Follower followerOf(MemberId leader) {
     Invariant.check(!(role instanceof Leader), "one leader in a term", leader);
     if (role instanceof Follower follower) {
-      follower.hear(leader);
+      follower.onLeaderMessage(leader);
       return follower;
     }
     return becomeFollower(term, leader);
@@ -248,9 +248,9 @@ public final class Raft {
 
   /// Shortens the first election timeout. This member has just started and reaches a majority, so
   /// it would soon hear from any leader.
-  public void hastenElection() {
+  public void shortenElectionTimeout() {
     if (role instanceof Follower follower) {
-      follower.hastenElection();
+      follower.shortenElectionTimeout();
     }
   }
 
@@ -396,7 +396,7 @@ public final class Raft {
   /// [#applyMembership] first.
   public void applied(long index) {
     log.applied(index);
-    log.release(role.lastUnasked());
+    log.release(role.releasableIndex());
     if (restoring != null && index >= restoring.position().index()) {
       setMembership(restoring.membership());
       restoring = null;

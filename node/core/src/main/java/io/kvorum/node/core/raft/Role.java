@@ -14,7 +14,7 @@ sealed interface Role permits Follower, PreCandidate, Candidate, Leader {
   MemberId leader();
 
   /// The highest index that no other member is expected to request any more.
-  default long lastUnasked() {
+  default long releasableIndex() {
     return Long.MAX_VALUE;
   }
 

@@ -107,7 +107,7 @@ public final class EntryApplier {
 
     /// Tracks a command about members. Returns false if it is invalid and must have no effect.
     private boolean maybeFollow(byte[] data) {
-      if (!(CommandCodec.read(data) instanceof CommandCodec.Content.Sound(Command command))) {
+      if (!(CommandCodec.read(data) instanceof CommandCodec.Content.Valid(Command command))) {
         return true;
       }
       telling = true;

@@ -146,7 +146,7 @@ final class ProposalRouter {
       if (!waiting.done && (waiting.onlyInTerm == 0 || leadsIn(waiting.onlyInTerm))) {
         switch (raft.proposeMembership(MembershipChange.decode(waiting.data))) {
           case ProposeOutcome.Accepted _ -> waiting.proposed(raft.term(), 0);
-          case ProposeOutcome.Unfit _ -> refuseUnfit(waiting, cluster);
+          case ProposeOutcome.Unfit _ -> refuseInvalidChange(waiting, cluster);
           case ProposeOutcome.ChangePending _,
               ProposeOutcome.NotLeader _,
               ProposeOutcome.TooManyRequests _,
@@ -159,13 +159,13 @@ final class ProposalRouter {
     }
   }
 
-  private void refuseUnfit(Waiting waiting, Cluster cluster) {
+  private void refuseInvalidChange(Waiting waiting, Cluster cluster) {
     MembershipRefusal reason =
         Optional.ofNullable(waiting.change)
             .flatMap(change -> cluster.refusal(change, config.maxLearners()))
             .orElse(MembershipRefusal.MEMBER_NOT_FOUND);
     switch (waiting.origin) {
-      case Origin.Here _ -> changeRefused(waiting.id, reason);
+      case Origin.Local _ -> changeRefused(waiting.id, reason);
       case Origin.Peer(MemberId from, long _) ->
           outbox.send(from, new PeerMessage.ChangeRefused(waiting.id, reason));
     }

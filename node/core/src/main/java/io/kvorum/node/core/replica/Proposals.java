@@ -83,7 +83,7 @@ final class Proposals {
   /// Where a proposal came from.
   sealed interface Origin {
     /// A caller of this member.
-    record Here(Caller caller) implements Origin {}
+    record Local(Caller caller) implements Origin {}
 
     /// A member that forwarded it, believing this member to be the leader.
     ///
@@ -102,7 +102,7 @@ final class Proposals {
   }
 
   void add(Waiting waiting) {
-    if (waiting.origin instanceof Origin.Here) {
+    if (waiting.origin instanceof Origin.Local) {
       own.put(waiting.id, waiting);
       ownBytes += waiting.data.length;
     }
@@ -134,7 +134,7 @@ final class Proposals {
   }
 
   /// A snapshot has skipped committed entries, so any proposed request may be among them.
-  void loseSight() {
+  void onEntriesSkipped() {
     for (Waiting waiting : own.values()) {
       if (waiting.isProposed()) {
         waiting.proposedIn = Waiting.UNKNOWN;
@@ -168,7 +168,7 @@ final class Proposals {
     }
     waiting.done = true;
     ownBytes -= waiting.data.length;
-    return waiting.origin instanceof Origin.Here(Caller caller) ? caller : null;
+    return waiting.origin instanceof Origin.Local(Caller caller) ? caller : null;
   }
 
   /// Removes the proposals whose deadline has passed.
@@ -198,7 +198,7 @@ final class Proposals {
   List<Caller> takeAll() {
     var callers = new ArrayList<Caller>();
     for (Waiting waiting : own.values()) {
-      if (waiting.origin instanceof Origin.Here(Caller caller)) {
+      if (waiting.origin instanceof Origin.Local(Caller caller)) {
         callers.add(caller);
       }
     }

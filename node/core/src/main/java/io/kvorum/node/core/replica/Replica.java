@@ -71,11 +71,11 @@ public final class Replica {
   private long leaderSince;
   private long firstOfTerm = Long.MAX_VALUE;
   private @Nullable SnapshotOffer fetching;
-  private boolean upgradeUnderWay;
+  private boolean upgradeInProgress;
   private boolean removed;
 
   /// Whether the first election is still to be hastened.
-  private boolean hastensElection;
+  private boolean shortensElectionTimeout;
 
   /// The commit index when this member became the only one. Removed members may have seen it.
   private long knownToOthers;
@@ -138,7 +138,7 @@ public final class Replica {
     this.admission = new MembershipAdmission(config, raft, contacts);
     this.transfers = new LeadershipTransfers(raft, this::answer);
     this.removed = cluster.isRemoved(config.self());
-    this.hastensElection = config.hastensFirstElection();
+    this.shortensElectionTimeout = config.hastensFirstElection();
   }
 
   // ---- Inputs
@@ -170,7 +170,7 @@ public final class Replica {
             proposal.onlyInTerm(),
             tick,
             tick + config.requestTicks(),
-            new Origin.Here(proposal.caller())));
+            new Origin.Local(proposal.caller())));
   }
 
   private boolean isFull() {
@@ -202,7 +202,7 @@ public final class Replica {
               0,
               tick,
               tick + config.requestTicks(),
-              new Origin.Here(change.caller())));
+              new Origin.Local(change.caller())));
     }
   }
 
@@ -295,13 +295,13 @@ public final class Replica {
   /// kept for slow followers.
   public void flushed(long index) {
     long cut = Math.min(index, applied - config.catchUpEntries());
-    if (cut > lastCut && !(raft.isLeader() && isSnapshotUnderWay())) {
+    if (cut > lastCut && !(raft.isLeader() && isSnapshotInProgress())) {
       lastCut = cut;
       stages.log(new LogWork.Cut(cut));
     }
   }
 
-  private boolean isSnapshotUnderWay() {
+  private boolean isSnapshotInProgress() {
     return cluster.members().keySet().stream()
         .anyMatch(id -> !id.equals(config.self()) && outbox.transfersSnapshotTo(id));
   }
@@ -312,9 +312,9 @@ public final class Replica {
   ///   message names; earlier versions propose them in any term
   public void connected(MemberId peer, boolean keepsTerms) {
     contacts.connected(peer, keepsTerms, tick);
-    if (hastensElection && isConnectedToQuorumSince(tick)) {
-      hastensElection = false;
-      raft.hastenElection();
+    if (shortensElectionTimeout && isConnectedToQuorumSince(tick)) {
+      shortensElectionTimeout = false;
+      raft.shortenElectionTimeout();
     }
   }
 
@@ -353,7 +353,7 @@ public final class Replica {
   }
 
   private void timeOut(Waiting waiting) {
-    if (waiting.origin instanceof Origin.Here(Caller caller)) {
+    if (waiting.origin instanceof Origin.Local(Caller caller)) {
       answer(
           caller,
           waiting.isProposed()
@@ -401,12 +401,12 @@ public final class Replica {
   }
 
   private void maybeUpgradeVersions() {
-    if (upgradeUnderWay || !raft.isLeader()) {
+    if (upgradeInProgress || !raft.isLeader()) {
       return;
     }
     VersionUpgrades.next(cluster, featureLevel)
         .ifPresent(command -> {
-          upgradeUnderWay = true;
+          upgradeInProgress = true;
           proposeOwn(command, leadership.term(), OwnRequest.Purpose.DUTY);
         });
   }
@@ -512,7 +512,7 @@ public final class Replica {
     if (otherLeader) {
       leaderSince = tick;
       firstOfTerm = Long.MAX_VALUE;
-      upgradeUnderWay = false;
+      upgradeInProgress = false;
     }
     transfers.leaderIs(now.leader());
     events.leadershipChanged(now);
@@ -527,7 +527,7 @@ public final class Replica {
   private void restore(Snapshot snapshot) {
     dispatched = snapshot.position().index();
     dispatchedTerm = snapshot.position().term();
-    proposals.loseSight();
+    proposals.onEntriesSkipped();
     stages.apply(new ApplyWork.Restore(snapshot));
   }
 
@@ -589,7 +589,7 @@ public final class Replica {
   /// Handles the answer to one of the replica's own requests.
   public void ownAnswer(OwnRequest own, Answer answer) {
     switch (own.purpose()) {
-      case DUTY -> upgradeUnderWay = false;
+      case DUTY -> upgradeInProgress = false;
       case PUBLISH -> {
         publication.ended(answer, cluster);
         announceIfReady();

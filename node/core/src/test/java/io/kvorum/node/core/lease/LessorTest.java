@@ -39,7 +39,7 @@ class LessorTest {
   private List<Command> due(Lessor lessor) {
     Lessor.Tick tick = lessor.tick(now.get());
     if (tick instanceof Lessor.Tick.Unsure) {
-      lessor.sure();
+      lessor.leadershipChecked();
       tick = lessor.tick(now.get());
     }
     return ((Lessor.Tick.Due) tick).commands();
@@ -130,7 +130,7 @@ class LessorTest {
     now.addAndGet(TimeUnit.SECONDS.toNanos(60));
     assertThat(lessor.tick(now.get())).isInstanceOf(Lessor.Tick.Unsure.class);
     assertThat(lessor.renew(7, now.get(), 0)).isInstanceOf(Lessor.Renewed.Unsure.class);
-    lessor.sure();
+    lessor.leadershipChecked();
     assertThat(lessor.renew(7, now.get(), 0))
         .isEqualTo(new Lessor.Renewed.Running(3_600, false, 1));
   }
@@ -219,14 +219,14 @@ class LessorTest {
     lead(lessor, 3);
     now.addAndGet(TimeUnit.SECONDS.toNanos(60));
     assertThat(lessor.tick(now.get())).as("late").isInstanceOf(Lessor.Tick.Unsure.class);
-    assertThat(lessor.tick(now.get())).isInstanceOf(Lessor.Tick.Rest.class);
-    lessor.sure();
+    assertThat(lessor.tick(now.get())).isInstanceOf(Lessor.Tick.Idle.class);
+    lessor.leadershipChecked();
     var due = (Lessor.Tick.Due) lessor.tick(now.get());
     assertThat(due.term()).isEqualTo(3);
     assertThat(due.commands()).containsExactly(new Command.LeaseRevoke(7));
     lessor.follow();
     now.addAndGet(TimeUnit.SECONDS.toNanos(60));
-    assertThat(lessor.tick(now.get())).isInstanceOf(Lessor.Tick.Rest.class);
+    assertThat(lessor.tick(now.get())).isInstanceOf(Lessor.Tick.Idle.class);
     lead(lessor, 5);
     assertThat(due(lessor)).as("clients have time to renew").isEmpty();
   }

@@ -78,8 +78,7 @@ class LogDamageTest {
           List<Unit> safe =
               units.stream()
                   .filter(unit ->
-                      !new DiskOffset(unit.segment(), unit.offset() + unit.bytes())
-                          .isBehind(proven))
+                      !new DiskOffset(unit.segment(), unit.offset() + unit.bytes()).isAfter(proven))
                   .toList();
           Unit damaged = safe.get(random.nextInt(safe.size()));
           damage(log.disk, damaged, random);
@@ -103,7 +102,7 @@ class LogDamageTest {
           List<Unit> units = LogFiles.units(log.disk, SALT);
           Unit last = units.getLast();
           if (!new DiskOffset(last.segment(), last.offset() + last.bytes())
-              .isBehind(LogFiles.proven(units))) {
+              .isAfter(LogFiles.proven(units))) {
             return;
           }
           damage(log.disk, last, random);

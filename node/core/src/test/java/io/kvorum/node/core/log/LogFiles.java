@@ -54,7 +54,7 @@ final class LogFiles {
     for (Unit unit : units) {
       DiskOffset before =
           unit.head == null ? new DiskOffset(unit.segment, SegmentHeader.BYTES) : unit.durable;
-      proven = before.isBehind(proven) ? before : proven;
+      proven = before.isAfter(proven) ? before : proven;
     }
     return proven;
   }

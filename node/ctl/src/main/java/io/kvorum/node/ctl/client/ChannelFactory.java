@@ -103,7 +103,7 @@ public final class ChannelFactory {
       SslContextBuilder builder = GrpcSslContexts.forClient();
       builder.trustManager(
           files.skipVerify()
-              ? Trust.inEverybody(_ -> {})
+              ? Trust.anyCertificate(_ -> {})
               : Trust.in(authorities(files.caFile()), _ -> {}));
       if (!files.certFile().isEmpty()) {
         List<X509Certificate> chain = PresentedChain.of(Pem.certificates(read(files.certFile())));

@@ -54,7 +54,7 @@ public record KeySpan(ByteString start, ByteString end) {
   }
 
   /// The part of this range after a key.
-  public KeySpan behind(ByteString key) {
+  public KeySpan startingAfter(ByteString key) {
     return new KeySpan(after(key), end);
   }
 

@@ -139,14 +139,14 @@ public final class CommandParser {
     String given = plain.get(at);
     List<String> beginSo =
         commands.stream()
-            .flatMap(command -> wordBehind(path, command.path()).stream())
+            .flatMap(command -> wordAfter(path, command.path()).stream())
             .filter(word -> word.startsWith(given))
             .distinct()
             .toList();
     return beginSo.contains(given) ? given : beginSo.size() == 1 ? beginSo.getFirst() : "";
   }
 
-  private static Optional<String> wordBehind(String path, String command) {
+  private static Optional<String> wordAfter(String path, String command) {
     String start = path.isEmpty() ? "" : path + " ";
     return command.startsWith(start)
         ? Optional.of(command.substring(start.length()).split(" ", 2)[0])

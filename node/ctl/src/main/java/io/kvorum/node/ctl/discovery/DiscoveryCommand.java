@@ -37,7 +37,7 @@ public final class DiscoveryCommand {
   private static final int MAX_REQUESTS = 4_096;
 
   private static final int BACKLOG = 512;
-  private static final Duration SHORTEST_LIFE = Duration.ofMinutes(1);
+  private static final Duration MIN_LIFETIME = Duration.ofMinutes(1);
 
   /// The JDK's HTTP server reads these limits from system properties.
   private static final Map<String, String> BOUNDS =
@@ -90,7 +90,7 @@ public final class DiscoveryCommand {
       }
     });
     Duration life = flags.duration("token-ttl");
-    if (life.compareTo(SHORTEST_LIFE) < 0) {
+    if (life.compareTo(MIN_LIFETIME) < 0) {
       throw CtlFailure.badArguments("--token-ttl must be at least 1m");
     }
     var limits =

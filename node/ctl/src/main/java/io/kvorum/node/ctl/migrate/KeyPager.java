@@ -16,7 +16,7 @@ final class KeyPager {
 
   private static final int FIRST_LIMIT = 32;
   private static final int LIMIT_MAX = 2_000;
-  private static final int PAGE_BYTES_WANTED = 2 << 20;
+  private static final int TARGET_PAGE_BYTES = 2 << 20;
 
   private final RemoteStore store;
   private final long revision;
@@ -61,12 +61,12 @@ final class KeyPager {
     fetched.addAll(page.getKvsList());
     more = page.getMore() && page.getKvsCount() > 0;
     if (more) {
-      left = left.behind(page.getKvs(page.getKvsCount() - 1).getKey());
+      left = left.startingAfter(page.getKvs(page.getKvsCount() - 1).getKey());
     }
     int bytes = page.getSerializedSize();
-    if (bytes > PAGE_BYTES_WANTED) {
+    if (bytes > TARGET_PAGE_BYTES) {
       limit = Math.max(1, limit / 2);
-    } else if (bytes < PAGE_BYTES_WANTED / 4) {
+    } else if (bytes < TARGET_PAGE_BYTES / 4) {
       limit = Math.min(LIMIT_MAX, limit * 2);
     }
   }

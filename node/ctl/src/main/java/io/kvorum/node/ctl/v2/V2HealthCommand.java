@@ -72,7 +72,7 @@ final class V2HealthCommand {
     }
     for (String url : member.clientUrls()) {
       try {
-        boolean healthy = saysHealthy(client.health(url).body());
+        boolean healthy = reportsHealthy(client.health(url).body());
         output.line(
             "member %s is %s: got %s result from %s"
                 .formatted(
@@ -96,7 +96,7 @@ final class V2HealthCommand {
   }
 
   /// Accepts `{"health":"true"}`, and `{"health":true}` of old etcd releases.
-  private static boolean saysHealthy(String body) {
+  private static boolean reportsHealthy(String body) {
     JsonElement health = JsonParser.parseString(body).getAsJsonObject().get("health");
     return health != null && health.isJsonPrimitive() && health.getAsString().equals("true");
   }

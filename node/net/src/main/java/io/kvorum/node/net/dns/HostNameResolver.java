@@ -22,7 +22,7 @@ public final class HostNameResolver extends NameResolver {
   private final SynchronizationContext channel;
   private final Supplier<List<InetSocketAddress>> hosts;
   private @Nullable Listener2 listener;
-  private boolean looking;
+  private boolean resolving;
   private boolean again;
 
   /// @param hosts supplies at least one unresolved address; called for each lookup
@@ -48,9 +48,9 @@ public final class HostNameResolver extends NameResolver {
   }
 
   private void look() {
-    again = looking;
-    if (!looking && listener != null) {
-      looking = true;
+    again = resolving;
+    if (!resolving && listener != null) {
+      resolving = true;
       Thread.ofVirtual().name("host-lookup").start(this::lookUp);
     }
   }
@@ -66,7 +66,7 @@ public final class HostNameResolver extends NameResolver {
       }
     }
     String why = failure;
-    channel.execute(() -> tell(found, why));
+    channel.execute(() -> notifyListener(found, why));
   }
 
   private static EquivalentAddressGroup addresses(InetSocketAddress host)
@@ -82,8 +82,8 @@ public final class HostNameResolver extends NameResolver {
             .build());
   }
 
-  private void tell(List<EquivalentAddressGroup> found, String failure) {
-    looking = false;
+  private void notifyListener(List<EquivalentAddressGroup> found, String failure) {
+    resolving = false;
     if (listener == null) {
       return;
     }

@@ -83,9 +83,9 @@ final class CertPathSearch {
   /// Returns why the path cannot be extended to a trusted certificate, or null if it can.
   private @Nullable String refusal(List<X509Certificate> path) {
     X509Certificate last = path.getLast();
-    String flaw = flaw(last);
+    String flaw = problemWith(last);
     if (flaw == null && path.size() > 1) {
-      flaw = flawAsAuthority(last, path.subList(0, path.size() - 1));
+      flaw = problemAsCa(last, path.subList(0, path.size() - 1));
     }
     if (flaw == null && trusted.contains(last)) {
       return null;
@@ -135,7 +135,7 @@ final class CertPathSearch {
   }
 
   /// Returns a certificate's defect that is independent of its position in the path, or null.
-  private @Nullable String flaw(X509Certificate certificate) {
+  private @Nullable String problemWith(X509Certificate certificate) {
     if (now.isAfter(certificate.getNotAfter().toInstant())) {
       return "expired at " + certificate.getNotAfter().toInstant();
     }
@@ -162,7 +162,7 @@ final class CertPathSearch {
   }
 
   /// Returns why a certificate cannot be the CA of those below it, or null.
-  private @Nullable String flawAsAuthority(X509Certificate authority, List<X509Certificate> below) {
+  private @Nullable String problemAsCa(X509Certificate authority, List<X509Certificate> below) {
     // Version 1 has no basic constraints. It counts as a CA if it is trusted.
     boolean old = authority.getVersion() < 3 && trusted.contains(authority);
     if (!old && authority.getBasicConstraints() < 0) {
@@ -177,14 +177,15 @@ final class CertPathSearch {
       return "has a key usage without keyCertSign, but has signed another certificate";
     }
     X509Certificate first = below.getFirst();
-    return mayVouchFor(authority, first)
+    return satisfiesNameConstraints(authority, first)
         ? null
         : "has name constraints that exclude the names of " + first.getSubjectX500Principal();
   }
 
   /// Whether a certificate's names satisfy a CA's name constraints. As in etcd, the CA's own
   /// alternative names must satisfy them too.
-  private static boolean mayVouchFor(X509Certificate authority, X509Certificate certificate) {
+  private static boolean satisfiesNameConstraints(
+      X509Certificate authority, X509Certificate certificate) {
     if (authority.getExtensionValue(NAME_CONSTRAINTS) == null) {
       return true;
     }

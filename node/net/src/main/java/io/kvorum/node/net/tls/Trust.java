@@ -50,7 +50,7 @@ public final class Trust extends X509ExtendedTrustManager {
   }
 
   /// Trusts any certificate. The connection is encrypted but not authenticated.
-  public static Trust inEverybody(Rule rule) {
+  public static Trust anyCertificate(Rule rule) {
     return new Trust(null, rule);
   }
 

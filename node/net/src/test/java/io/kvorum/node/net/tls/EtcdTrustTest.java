@@ -191,7 +191,7 @@ final class EtcdTrustTest {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(
         new KeyManager[] {new Shower(chain)},
-        new TrustManager[] {Trust.inEverybody(_ -> {})},
+        new TrustManager[] {Trust.anyCertificate(_ -> {})},
         new SecureRandom());
     return context;
   }

@@ -30,7 +30,7 @@ final class ClientWatch {
   private long newest;
 
   /// Whether some fragments of a revision were sent, and more will follow.
-  private boolean amidFragments;
+  private boolean betweenFragments;
 
   /// The revision that is being sent in fragments.
   private long partRevision;
@@ -106,8 +106,8 @@ final class ClientWatch {
     return through;
   }
 
-  boolean isAmidFragments() {
-    return amidFragments;
+  boolean isBetweenFragments() {
+    return betweenFragments;
   }
 
   boolean isAlone() {
@@ -153,7 +153,7 @@ final class ClientWatch {
   /// @param last the revision of the last event
   /// @param more whether more fragments of it follow
   void sent(long last, boolean more) {
-    amidFragments = more;
+    betweenFragments = more;
     partRevision = last;
     heard(last);
     if (!more) {

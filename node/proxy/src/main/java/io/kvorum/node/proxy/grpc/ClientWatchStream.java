@@ -9,8 +9,8 @@ import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proxy.grpc.ClientWatch.Place;
-import io.kvorum.node.proxy.grpc.MemberWatchStream.Heard;
 import io.kvorum.node.proxy.grpc.MemberWatchStream.MemberWatch;
+import io.kvorum.node.proxy.grpc.MemberWatchStream.ReplyListener;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -236,11 +236,11 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
           ownStream.cancel(own);
         }
       }
-      case Place.Shared _ -> shared.means().metrics().sharedWatchers.decrement();
+      case Place.Shared _ -> shared.dependencies().metrics().sharedWatchers.decrement();
       case Place.Opening(), Place.Waiting(), Place.Ended() -> {}
     }
     if (watch.isAnnounced()) {
-      shared.means().metrics().watchers.decrement();
+      shared.dependencies().metrics().watchers.decrement();
     }
   }
 
@@ -253,7 +253,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private MemberWatchStream openOwnStream() {
     MemberWatchStream open = ownStream;
     if (open == null) {
-      open = new MemberWatchStream(shared.means(), identity, this);
+      open = new MemberWatchStream(shared.dependencies(), identity, this);
       ownStream = open;
       ownStreamIsRead = true;
     }
@@ -294,17 +294,17 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     List<ClientWatch> onOwnStream =
         all().stream().filter(watch -> watch.place() instanceof Place.Own).toList();
     long pause =
-        onOwnStream.stream().anyMatch(ClientWatch::isAmidFragments)
+        onOwnStream.stream().anyMatch(ClientWatch::isBetweenFragments)
             ? ReconnectPolicy.GIVE_UP
             : losses.pauseMillis(status, System.nanoTime());
     if (pause == ReconnectPolicy.GIVE_UP) {
-      end(ReconnectPolicy.told(status), trailers);
+      end(ReconnectPolicy.statusForClient(status), trailers);
       return;
     }
     onOwnStream.forEach(watch -> watch.setPlace(new Place.Opening()));
     pausing = true;
     progress.disturb();
-    shared.means().later(this::goOn, pause, TimeUnit.MILLISECONDS);
+    shared.dependencies().later(this::goOn, pause, TimeUnit.MILLISECONDS);
   }
 
   private void goOn() {
@@ -321,7 +321,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   }
 
   /// Handles a member's responses for one watch on the own stream.
-  private final class OnOwnStream implements Heard {
+  private final class OnOwnStream implements ReplyListener {
     private final ClientWatch watch;
 
     OnOwnStream(ClientWatch watch) {
@@ -331,7 +331,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     @Override
     public void created(WatchReply reply) {
       watch.opened(reply.message().getHeader().getRevision());
-      hear(reply.message().getHeader());
+      updateHeader(reply.message().getHeader());
       if (!watch.isAnnounced()) {
         announce(reply);
       }
@@ -353,7 +353,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
         long id = wanted != 0 ? wanted : newId();
         watch.announce(id);
         watches.put(id, watch);
-        shared.means().metrics().watchers.increment();
+        shared.dependencies().metrics().watchers.increment();
         send(watch.addressed(reply));
       }
       answeredCreation();
@@ -361,7 +361,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
 
     @Override
     public void refused(WatchReply reply) {
-      hear(reply.message().getHeader());
+      updateHeader(reply.message().getHeader());
       if (watch.isAnnounced()) {
         // The watch was accepted earlier. The client learns what changed when it reconnects.
         end(SharedWatches.LOST, new Metadata());
@@ -374,13 +374,13 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     }
 
     @Override
-    public void told(WatchReply reply) {
+    public void onReply(WatchReply reply) {
       WatchResponse message = reply.message();
-      hear(message.getHeader());
+      updateHeader(message.getHeader());
       send(watch.addressed(reply));
       watch.heard(message.getHeader().getRevision());
       int count = message.getEventsCount();
-      if (count == 0 && watch.isAmidFragments()) {
+      if (count == 0 && watch.isBetweenFragments()) {
         watch.completed();
       } else if (count == 0) {
         watch.reached(message.getHeader().getRevision());
@@ -390,7 +390,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
       SharedWatch sharedWatch = shared.sharedWatchOf(watch);
       if (sharedWatch != null) {
         sharedWatch.advanced(watch);
-      } else if (!watch.isAmidFragments()) {
+      } else if (!watch.isBetweenFragments()) {
         shared.share(watch);
       }
     }
@@ -416,7 +416,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
       ownStream.cancel(own);
     }
     watch.setPlace(new Place.Shared(sharedWatch));
-    shared.means().metrics().sharedWatchers.increment();
+    shared.dependencies().metrics().sharedWatchers.increment();
     progress.disturb();
     maybeCloseOwnStream();
   }
@@ -427,7 +427,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   }
 
   /// Sends events of a shared watch.
-  void tell(ClientWatch watch, WatchReply reply, long newest, boolean more) {
+  void sendEvents(ClientWatch watch, WatchReply reply, long newest, boolean more) {
     send(watch.addressed(reply));
     watch.sent(newest, more);
   }
@@ -440,7 +440,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
 
   /// Pauses a watch that its shared watch has detached, until the client has room.
   void leaves(ClientWatch watch) {
-    if (watch.isAmidFragments()) {
+    if (watch.isBetweenFragments()) {
       // A member may fragment the revision differently the next time.
       end(
           Status.UNAVAILABLE.withDescription(
@@ -451,14 +451,14 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
     SharedWatch sharedWatch = shared.sharedWatchOf(watch);
     lagging.remove(watch);
     watch.setPlace(new Place.Waiting());
-    shared.means().metrics().sharedWatchers.decrement();
+    shared.dependencies().metrics().sharedWatchers.decrement();
     waiting.add(watch);
     progress.disturb();
     if (sharedWatch != null) {
       sharedWatch.leave(watch);
     }
     if (client.isReady()) {
-      shared.means().hub().execute(this::ready);
+      shared.dependencies().hub().execute(this::ready);
     }
   }
 
@@ -474,7 +474,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
 
   /// Handles a member's cancellation of a watch.
   void ended(ClientWatch watch, WatchReply reply) {
-    hear(reply.message().getHeader());
+    updateHeader(reply.message().getHeader());
     watches.remove(watch.id());
     detach(watch);
     progress.disturb();
@@ -495,7 +495,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
 
   // ---- To the client
 
-  private void hear(ResponseHeader newer) {
+  private void updateHeader(ResponseHeader newer) {
     if (newer.getRevision() >= header.getRevision()) {
       header = newer;
     }
@@ -504,7 +504,7 @@ final class ClientWatchStream implements MemberWatchStream.Owner {
   private ResponseHeader newestHeader() {
     SharedWatchStream sharedStream = shared.findSharedStream(identity);
     if (sharedStream != null) {
-      hear(sharedStream.header());
+      updateHeader(sharedStream.header());
     }
     return header;
   }

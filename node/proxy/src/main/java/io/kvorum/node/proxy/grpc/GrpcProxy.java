@@ -49,13 +49,13 @@ public final class GrpcProxy implements AutoCloseable {
     var cache = new RangeCache(nanoTime);
     var metrics = new ProxyMetrics(cache::size);
     Namespace namespace = Namespace.of(config.namespace());
-    var means =
-        new MemberWatchStream.Means(
+    var dependencies =
+        new MemberWatchStream.Dependencies(
             upstream.channel(), loops.group().next(), namespace, metrics, nanoTime);
     var keys = new KeyCalls(namespace, cache, metrics);
     List<ServerServiceDefinition> services =
         ProxiedServices.of(
-            own(config, means),
+            own(config, dependencies),
             method -> new ForwardingHandler(upstream.channel(), method, keys.of(method)));
     metrics.grpc().register(services);
     this.ports =
@@ -95,16 +95,21 @@ public final class GrpcProxy implements AutoCloseable {
 
   /// Returns the handlers of the methods that the proxy serves itself.
   private static Map<String, ServerCallHandler<RawMessage, RawMessage>> own(
-      ProxyConfig.GrpcProxy config, MemberWatchStream.Means means) {
+      ProxyConfig.GrpcProxy config, MemberWatchStream.Dependencies dependencies) {
     var own = new HashMap<String, ServerCallHandler<RawMessage, RawMessage>>();
     own.put(
-        WatchGrpc.getWatchMethod().getFullMethodName(), new WatchCalls(new SharedWatches(means)));
-    own.put(LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName(), new KeepAliveProxy(means));
+        WatchGrpc.getWatchMethod().getFullMethodName(),
+        new WatchCalls(new SharedWatches(dependencies)));
+    own.put(
+        LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName(), new KeepAliveProxy(dependencies));
     if (!config.advertised().isEmpty()) {
       own.put(
           ClusterGrpc.getMemberListMethod().getFullMethodName(),
           new MemberLists(
-              means.members(), means.namespace(), config.advertised(), config.registration()));
+              dependencies.members(),
+              dependencies.namespace(),
+              config.advertised(),
+              config.registration()));
     }
     return own;
   }

@@ -16,11 +16,11 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
   /// The limit of pending renewals per client. Beyond it, the client's stream is not read.
   private static final int MAX_OPEN = 1_024;
 
-  private final MemberWatchStream.Means means;
+  private final MemberWatchStream.Dependencies dependencies;
   private final Map<CallerCredentials, KeepAliveQueue> lines = new HashMap<>();
 
-  KeepAliveProxy(MemberWatchStream.Means means) {
-    this.means = means;
+  KeepAliveProxy(MemberWatchStream.Dependencies dependencies) {
+    this.dependencies = dependencies;
   }
 
   @Override
@@ -31,34 +31,34 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
     return new ServerCall.Listener<>() {
       @Override
       public void onMessage(RawMessage request) {
-        means.hub().execute(() -> client.renew(request));
+        dependencies.hub().execute(() -> client.renew(request));
       }
 
       @Override
       public void onHalfClose() {
-        means.hub().execute(client::finished);
+        dependencies.hub().execute(client::finished);
       }
 
       @Override
       public void onCancel() {
-        means.hub().execute(client::left);
+        dependencies.hub().execute(client::left);
       }
 
       @Override
       public void onComplete() {
-        means.hub().execute(client::left);
+        dependencies.hub().execute(client::left);
       }
 
       @Override
       public void onReady() {
-        means.hub().execute(client::maybeRead);
+        dependencies.hub().execute(client::maybeRead);
       }
     };
   }
 
   private KeepAliveQueue line(CallerCredentials identity) {
     return lines.computeIfAbsent(
-        identity, who -> new KeepAliveQueue(means, who, line -> lines.remove(who, line)));
+        identity, who -> new KeepAliveQueue(dependencies, who, line -> lines.remove(who, line)));
   }
 
   /// One client's stream.
@@ -91,7 +91,7 @@ final class KeepAliveProxy implements ServerCallHandler<RawMessage, RawMessage> 
         return;
       }
       open++;
-      means.metrics().renewalsAsked.increment();
+      dependencies.metrics().renewalsAsked.increment();
       line(identity).renew(request.getID(), this);
       requestHeldBack = true;
       maybeRead();

@@ -48,7 +48,7 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   /// The pause before a new stream is opened after a loss. There may be no member at all.
   private static final long RETRY_MILLIS = 100;
 
-  private final MemberWatchStream.Means means;
+  private final MemberWatchStream.Dependencies dependencies;
   private final CallerCredentials identity;
   private final Consumer<KeepAliveQueue> closed;
   private final Map<Long, Lease> leases = new HashMap<>();
@@ -106,8 +106,10 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
 
   /// @param closed called when no leases are left
   KeepAliveQueue(
-      MemberWatchStream.Means means, CallerCredentials identity, Consumer<KeepAliveQueue> closed) {
-    this.means = means;
+      MemberWatchStream.Dependencies dependencies,
+      CallerCredentials identity,
+      Consumer<KeepAliveQueue> closed) {
+    this.dependencies = dependencies;
     this.identity = identity;
     this.closed = closed;
   }
@@ -127,7 +129,7 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   private void open(Lease lease) {
     var renewal = new Renewal(lease, lease.next);
     lease.next = new ArrayList<>();
-    lease.sentNanos = means.nanoTime().getAsLong();
+    lease.sentNanos = dependencies.nanoTime().getAsLong();
     open.add(renewal);
     queue.add(renewal);
     sendQueued();
@@ -151,10 +153,10 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
 
   private void send(Renewal renewal) {
     KeepAliveStream stream =
-        idle.isEmpty() ? new KeepAliveStream(means, identity, this) : idle.removeFirst();
+        idle.isEmpty() ? new KeepAliveStream(dependencies, identity, this) : idle.removeFirst();
     busy.put(stream, renewal);
     renewal.stream = stream;
-    means.metrics().renewalsSent.increment();
+    dependencies.metrics().renewalsSent.increment();
     stream.renew(renewal.lease.id);
   }
 
@@ -176,8 +178,8 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   /// Finishes a renewal, successful or not. The lease stays until the interval ends.
   private void close(Renewal renewal) {
     open.remove(renewal);
-    long pause = renewal.lease.sentNanos + MOMENT_NANOS - means.nanoTime().getAsLong();
-    means.later(() -> momentIsOver(renewal.lease), Math.max(0, pause), TimeUnit.NANOSECONDS);
+    long pause = renewal.lease.sentNanos + MOMENT_NANOS - dependencies.nanoTime().getAsLong();
+    dependencies.later(() -> momentIsOver(renewal.lease), Math.max(0, pause), TimeUnit.NANOSECONDS);
   }
 
   private void momentIsOver(Lease lease) {
@@ -212,7 +214,7 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   private void pause() {
     if (!pausing) {
       pausing = true;
-      means.later(this::goOn, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+      dependencies.later(this::goOn, RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -236,13 +238,13 @@ final class KeepAliveQueue implements KeepAliveStream.Owner {
   private void maybeLook() {
     if (!looking && !open.isEmpty()) {
       looking = true;
-      means.later(this::look, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+      dependencies.later(this::look, LOOK_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
   private void look() {
     looking = false;
-    long now = means.nanoTime().getAsLong();
+    long now = dependencies.nanoTime().getAsLong();
     for (Renewal renewal : List.copyOf(open)) {
       if (now - renewal.lease.sentNanos < MAX_AGE_NANOS) {
         break;

@@ -28,14 +28,15 @@ final class KeepAliveStream {
     void lost(KeepAliveStream stream, Status status, Metadata trailers);
   }
 
-  KeepAliveStream(MemberWatchStream.Means means, CallerCredentials identity, Owner owner) {
+  KeepAliveStream(
+      MemberWatchStream.Dependencies dependencies, CallerCredentials identity, Owner owner) {
     this.owner = owner;
     this.call =
-        means
+        dependencies
             .members()
             .newCall(
                 ProxiedServices.unread(LeaseGrpc.getLeaseKeepAliveMethod()),
-                CallOptions.DEFAULT.withExecutor(means.hub()));
+                CallOptions.DEFAULT.withExecutor(dependencies.hub()));
     call.start(new Answers(), identity.headers());
     call.request(1);
   }

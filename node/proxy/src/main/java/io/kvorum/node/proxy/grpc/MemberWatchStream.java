@@ -38,7 +38,7 @@ final class MemberWatchStream {
   /// The dependencies of streams to members.
   ///
   /// @param hub the single thread for all watch state
-  record Means(
+  record Dependencies(
       Channel members,
       EventExecutor hub,
       Namespace namespace,
@@ -62,14 +62,14 @@ final class MemberWatchStream {
   }
 
   /// Receives the responses of one watch.
-  interface Heard {
+  interface ReplyListener {
     void created(WatchReply reply);
 
     /// The member refused to create the watch.
     void refused(WatchReply reply);
 
     /// Receives events or a progress notification.
-    void told(WatchReply reply);
+    void onReply(WatchReply reply);
 
     /// The member has cancelled the watch.
     void ended(WatchReply reply);
@@ -77,33 +77,33 @@ final class MemberWatchStream {
 
   /// One watch on the member.
   static final class MemberWatch {
-    private final Heard heard;
+    private final ReplyListener listener;
     private long id;
     private boolean known;
     private boolean abandoned;
 
-    MemberWatch(Heard heard) {
-      this.heard = heard;
+    MemberWatch(ReplyListener listener) {
+      this.listener = listener;
     }
   }
 
-  MemberWatchStream(Means means, CallerCredentials identity, Owner owner) {
+  MemberWatchStream(Dependencies dependencies, CallerCredentials identity, Owner owner) {
     this.owner = owner;
-    this.namespace = means.namespace();
-    this.metrics = means.metrics();
+    this.namespace = dependencies.namespace();
+    this.metrics = dependencies.metrics();
     this.call =
-        means
+        dependencies
             .members()
             .newCall(
                 ProxiedServices.unread(WatchGrpc.getWatchMethod()),
-                CallOptions.DEFAULT.withExecutor(means.hub()));
+                CallOptions.DEFAULT.withExecutor(dependencies.hub()));
     call.start(new Answers(), identity.headers());
     call.request(1);
   }
 
   /// Creates a watch. The request's watch id is ignored.
-  MemberWatch watch(WatchCreateRequest request, Heard heard) {
-    var watch = new MemberWatch(heard);
+  MemberWatch watch(WatchCreateRequest request, ReplyListener listener) {
+    var watch = new MemberWatch(listener);
     created.add(watch);
     metrics.upstreamWatchers.increment();
     send(
@@ -203,9 +203,9 @@ final class MemberWatchStream {
     } else if (message.getCanceled()) {
       watches.remove(watch.id);
       isOver(watch);
-      watch.heard.ended(reply);
+      watch.listener.ended(reply);
     } else {
-      watch.heard.told(reply);
+      watch.listener.onReply(reply);
     }
   }
 
@@ -223,12 +223,12 @@ final class MemberWatchStream {
       }
     } else if (refused) {
       isOver(watch);
-      watch.heard.refused(reply);
+      watch.listener.refused(reply);
     } else {
       watch.known = true;
       watch.id = reply.message().getWatchId();
       watches.put(watch.id, watch);
-      watch.heard.created(reply);
+      watch.listener.created(reply);
     }
   }
 

@@ -62,11 +62,11 @@ record Namespace(ByteString prefix) {
     if (end.isEmpty()) {
       return end;
     }
-    return end.equals(ZERO) ? behindAll() : prefix.concat(end);
+    return end.equals(ZERO) ? rangeEnd() : prefix.concat(end);
   }
 
   /// Returns the first key after the namespace, or the open end if there is none.
-  private ByteString behindAll() {
+  private ByteString rangeEnd() {
     byte[] bytes = prefix.toByteArray();
     for (int at = bytes.length - 1; at >= 0; at--) {
       if ((bytes[at] & HIGHEST_BYTE) < HIGHEST_BYTE) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 final class ProgressRequests {
 
   /// The limit of unanswered progress requests.
-  private static final int MAX_PROGRESS_OWED = 1_000;
+  private static final int MAX_PENDING_PROGRESS = 1_000;
 
   private final ClientWatchStream stream;
 
@@ -26,7 +26,7 @@ final class ProgressRequests {
   }
 
   void ask() {
-    owed = Math.min(owed + 1, MAX_PROGRESS_OWED);
+    owed = Math.min(owed + 1, MAX_PENDING_PROGRESS);
     if (asking) {
       repeat();
     } else {

@@ -60,7 +60,7 @@ final class ReconnectPolicy {
 
   /// Returns the status for the client after giving up. A lost member becomes Unavailable, so that
   /// the client retries. Some clients would mistake Cancelled for their own cancellation.
-  static Status told(Status status) {
+  static Status statusForClient(Status status) {
     return isOfTheMember(status) && status.getCode() != Status.Code.UNAVAILABLE
         ? Status.UNAVAILABLE.withDescription(
             "lost the connection to the member: "

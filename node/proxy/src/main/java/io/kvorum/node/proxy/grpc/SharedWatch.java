@@ -4,8 +4,8 @@ import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proxy.grpc.ClientWatch.Place;
-import io.kvorum.node.proxy.grpc.MemberWatchStream.Heard;
 import io.kvorum.node.proxy.grpc.MemberWatchStream.MemberWatch;
+import io.kvorum.node.proxy.grpc.MemberWatchStream.ReplyListener;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// A client watch *lags* while its client is not reading. The events it lacks are buffered, since
 /// most clients only wait for the network. When the buffer is full, lagging watches are detached
 /// and resume on their own streams.
-final class SharedWatch implements Heard {
+final class SharedWatch implements ReplyListener {
 
   /// The buffer limit for the lagging watches of one shared watch.
   private static final long MAX_KEPT_BYTES = 2 << 20;
@@ -37,7 +37,7 @@ final class SharedWatch implements Heard {
   private final Map<ClientWatch, Integer> lagging = new LinkedHashMap<>();
 
   /// The responses since the first watch began to lag.
-  private final List<Told> kept = new ArrayList<>();
+  private final List<EventBatch> kept = new ArrayList<>();
 
   private long keptBytes;
 
@@ -46,7 +46,7 @@ final class SharedWatch implements Heard {
 
   private @Nullable MemberWatch watch;
   private boolean open;
-  private boolean amidFragments;
+  private boolean betweenFragments;
 
   /// The revision of the last delivered event, or the one before the start.
   private long last;
@@ -60,7 +60,7 @@ final class SharedWatch implements Heard {
   /// A response with events, or the empty last fragment of a revision.
   ///
   /// @param newest the revision of the last event
-  private record Told(WatchReply reply, long newest) {
+  private record EventBatch(WatchReply reply, long newest) {
     long first() {
       return reply.message().getEventsCount() == 0
           ? newest
@@ -83,13 +83,13 @@ final class SharedWatch implements Heard {
   /// Starts or resumes the watch on a member's stream.
   void openOn(MemberWatchStream stream) {
     open = false;
-    skipWhatNobodyLacks();
+    skipUnneededRevisions();
     watch = stream.watch(request.toBuilder().setStartRevision(through + 1).build(), this);
   }
 
   /// Skips revisions that no client watch needs. After a long time without events, they may be
   /// compacted, and watches that joined later must not be cancelled for that.
-  private void skipWhatNobodyLacks() {
+  private void skipUnneededRevisions() {
     long needed = members.stream().mapToLong(ClientWatch::shareableFrom).min().orElse(0);
     if (needed > through + 1) {
       through = needed - 1;
@@ -109,8 +109,8 @@ final class SharedWatch implements Heard {
 
   private void maybeTake(ClientWatch candidate) {
     if (open
-        && !amidFragments
-        && !candidate.isAmidFragments()
+        && !betweenFragments
+        && !candidate.isBetweenFragments()
         && candidate.through() >= last
         && candidates.remove(candidate)) {
       members.add(candidate);
@@ -182,11 +182,11 @@ final class SharedWatch implements Heard {
   }
 
   @Override
-  public void told(WatchReply reply) {
+  public void onReply(WatchReply reply) {
     WatchResponse message = reply.message();
     sharedStream.heard(message.getHeader());
     int count = message.getEventsCount();
-    if (count == 0 && !amidFragments) {
+    if (count == 0 && !betweenFragments) {
       progressed(reply);
       return;
     }
@@ -195,19 +195,19 @@ final class SharedWatch implements Heard {
       // Ignore a duplicate response.
       return;
     }
-    var told = new Told(reply, newest);
+    var batch = new EventBatch(reply, newest);
     ClientWatch[] all = order();
     for (ClientWatch member : all) {
-      if (isHere(member) && !lagging.containsKey(member) && !isTold(member, told)) {
+      if (isHere(member) && !lagging.containsKey(member) && !maybeDeliver(member, batch)) {
         lagging.put(member, kept.size());
         member.stream().lags(member);
       }
     }
     sharedStream.shared(count, all.length);
-    maybeKeep(told);
-    amidFragments = message.getFragment();
+    maybeKeep(batch);
+    betweenFragments = message.getFragment();
     partRevision = newest;
-    if (!amidFragments) {
+    if (!betweenFragments) {
       last = newest;
       through = newest;
       takeReady();
@@ -229,31 +229,31 @@ final class SharedWatch implements Heard {
   }
 
   /// Sends a watch the events that it lacks. Returns false if its client has no room.
-  private static boolean isTold(ClientWatch member, Told told) {
-    if (told.newest() <= member.through()) {
+  private static boolean maybeDeliver(ClientWatch member, EventBatch batch) {
+    if (batch.newest() <= member.through()) {
       return true;
     }
     if (!member.stream().takesEvents()) {
       return false;
     }
-    WatchResponse message = told.reply().message();
+    WatchResponse message = batch.reply().message();
     WatchReply lacking =
-        told.first() > member.through() ? told.reply() : behind(message, member.through());
-    member.stream().tell(member, lacking, told.newest(), message.getFragment());
+        batch.first() > member.through() ? batch.reply() : eventsAfter(message, member.through());
+    member.stream().sendEvents(member, lacking, batch.newest(), message.getFragment());
     return true;
   }
 
   /// Buffers a response for the lagging watches, and detaches them if the buffer is full.
-  private void maybeKeep(Told told) {
+  private void maybeKeep(EventBatch batch) {
     if (lagging.isEmpty()) {
       return;
     }
-    kept.add(told);
-    int bytes = told.reply().bytes().length;
+    kept.add(batch);
+    int bytes = batch.reply().bytes().length;
     keptBytes += bytes;
     sharedStream.kept(bytes);
     if (keptBytes > MAX_KEPT_BYTES || sharedStream.keepsTooMuch()) {
-      letGo();
+      detachLagging();
     }
   }
 
@@ -266,7 +266,7 @@ final class SharedWatch implements Heard {
       return false;
     }
     for (int next = from; next < kept.size(); next++) {
-      if (!isTold(watch, kept.get(next))) {
+      if (!maybeDeliver(watch, kept.get(next))) {
         lagging.put(watch, next);
         return true;
       }
@@ -285,7 +285,7 @@ final class SharedWatch implements Heard {
   }
 
   /// Detaches the lagging watches. Each resumes on its own stream when its client has room.
-  private void letGo() {
+  private void detachLagging() {
     for (ClientWatch watch : List.copyOf(lagging.keySet())) {
       if (lagging.remove(watch) != null) {
         watch.stream().leaves(watch);
@@ -295,7 +295,7 @@ final class SharedWatch implements Heard {
   }
 
   /// Returns the response without the events up to `through`.
-  private static WatchReply behind(WatchResponse message, long through) {
+  private static WatchReply eventsAfter(WatchResponse message, long through) {
     List<Event> rest = new ArrayList<>();
     for (Event event : message.getEventsList()) {
       if (event.getKv().getModRevision() > through) {
@@ -321,10 +321,10 @@ final class SharedWatch implements Heard {
   /// @return whether any watch is left
   boolean lost() {
     open = false;
-    letGo();
-    if (amidFragments) {
-      amidFragments = false;
-      List<ClientWatch> broken = members.stream().filter(ClientWatch::isAmidFragments).toList();
+    detachLagging();
+    if (betweenFragments) {
+      betweenFragments = false;
+      List<ClientWatch> broken = members.stream().filter(ClientWatch::isBetweenFragments).toList();
       sharedStream.endStreams(broken, SharedWatches.LOST);
     }
     return !members.isEmpty() || !candidates.isEmpty();

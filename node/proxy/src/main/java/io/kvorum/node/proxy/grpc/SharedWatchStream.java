@@ -54,7 +54,7 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
   private MemberWatchStream stream() {
     MemberWatchStream open = stream;
     if (open == null) {
-      open = new MemberWatchStream(shared.means(), identity, this);
+      open = new MemberWatchStream(shared.dependencies(), identity, this);
       stream = open;
     }
     return open;
@@ -89,7 +89,7 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
 
   /// Counts events that were sent to several watches.
   void shared(int events, int watches) {
-    shared.means().metrics().sharedEvents.add((long) events * Math.max(0, watches - 1));
+    shared.dependencies().metrics().sharedEvents.add((long) events * Math.max(0, watches - 1));
   }
 
   /// Counts the bytes that are buffered for lagging watches.
@@ -143,7 +143,7 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
       }
     }
     pausing = true;
-    shared.means().later(this::goOn, pause, TimeUnit.MILLISECONDS);
+    shared.dependencies().later(this::goOn, pause, TimeUnit.MILLISECONDS);
   }
 
   private void goOn() {
@@ -166,7 +166,7 @@ final class SharedWatchStream implements MemberWatchStream.Owner {
       sharedWatch.dropCandidates();
       all.addAll(sharedWatch.takeAll());
     }
-    endStreams(all, ReconnectPolicy.told(status));
+    endStreams(all, ReconnectPolicy.statusForClient(status));
     maybeClose();
   }
 

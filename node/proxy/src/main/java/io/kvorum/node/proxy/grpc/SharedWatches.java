@@ -19,17 +19,17 @@ final class SharedWatches {
   /// The buffer limit for the lagging watches of all shared watches.
   private static final long MAX_KEPT_BYTES = 32 << 20;
 
-  private final MemberWatchStream.Means means;
+  private final MemberWatchStream.Dependencies dependencies;
   private long keptBytes;
   private final Map<CallerCredentials, SharedWatchStream> sharedStreams = new HashMap<>();
   private final Map<ClientWatch.Kind, SharedWatch> sharedWatches = new HashMap<>();
 
-  SharedWatches(MemberWatchStream.Means means) {
-    this.means = means;
+  SharedWatches(MemberWatchStream.Dependencies dependencies) {
+    this.dependencies = dependencies;
   }
 
-  MemberWatchStream.Means means() {
-    return means;
+  MemberWatchStream.Dependencies dependencies() {
+    return dependencies;
   }
 
   /// Joins a watch to the shared watch of its kind, now or later. If there is none, it opens one,

@@ -26,7 +26,7 @@ final class WatchCalls implements ServerCallHandler<RawMessage, RawMessage> {
     return new ServerCall.Listener<>() {
       @Override
       public void onMessage(RawMessage request) {
-        shared.means().hub().execute(() -> stream.request(request));
+        shared.dependencies().hub().execute(() -> stream.request(request));
       }
 
       // After a half-close the watches continue until the client disconnects, as in etcd.
@@ -35,17 +35,17 @@ final class WatchCalls implements ServerCallHandler<RawMessage, RawMessage> {
 
       @Override
       public void onCancel() {
-        shared.means().hub().execute(stream::left);
+        shared.dependencies().hub().execute(stream::left);
       }
 
       @Override
       public void onComplete() {
-        shared.means().hub().execute(stream::left);
+        shared.dependencies().hub().execute(stream::left);
       }
 
       @Override
       public void onReady() {
-        shared.means().hub().execute(stream::ready);
+        shared.dependencies().hub().execute(stream::ready);
       }
     };
   }

@@ -60,7 +60,7 @@ public final class TcpGateway implements AutoCloseable {
   private static final int MAX_CONNECTIONS = 30_000;
 
   /// The minimum interval between "out of sockets" warnings.
-  private static final long COMPLAINT_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /// When this much is buffered for one side, the other side is no longer read.
   private static final WriteBufferWaterMark HELD = new WriteBufferWaterMark(32 << 10, 128 << 10);
@@ -72,14 +72,14 @@ public final class TcpGateway implements AutoCloseable {
   private final AtomicInteger connections = new AtomicInteger();
 
   /// When the last "out of sockets" warning was logged.
-  private final AtomicLong complainedNanos;
+  private final AtomicLong lastWarningNanos;
 
   /// A client's connection, and the relay that buffers its first bytes.
   private record Arrival(SocketChannel client, TcpRelay relay) {}
 
   private TcpGateway(ProxyConfig.Gateway config, ListenAddress own, List<Preferred> endpoints) {
     this.own = own;
-    this.complainedNanos = new AtomicLong(System.nanoTime() - COMPLAINT_NANOS);
+    this.lastWarningNanos = new AtomicLong(System.nanoTime() - WARNING_INTERVAL_NANOS);
     this.loops = EventLoops.startOnSelectors("gateway-io");
     this.remotes = new EndpointBalancer(endpoints);
     InetSocketAddress address = config.listen().listenAddress();
@@ -235,8 +235,8 @@ public final class TcpGateway implements AutoCloseable {
 
   /// Tries another member after a failed connection, unless this process is out of sockets.
   private void failed(Arrival arrival, Endpoint remote, Throwable cause, int tries) {
-    if (isOurs(cause)) {
-      complain(cause);
+    if (isLocalExhaustion(cause)) {
+      logWarning(cause);
       var _ = arrival.client().close();
     } else {
       left(remote, cause);
@@ -246,7 +246,7 @@ public final class TcpGateway implements AutoCloseable {
 
   /// Whether this process is out of sockets or ports, so that no endpoint would work. A failed DNS
   /// lookup hides that cause, so it also tries to open a socket.
-  private static boolean isOurs(Throwable cause) {
+  private static boolean isLocalExhaustion(Throwable cause) {
     return cause instanceof ChannelException || cause instanceof BindException || !canOpenSockets();
   }
 
@@ -258,10 +258,10 @@ public final class TcpGateway implements AutoCloseable {
     }
   }
 
-  private void complain(Throwable cause) {
+  private void logWarning(Throwable cause) {
     long now = System.nanoTime();
-    long before = complainedNanos.get();
-    if (now - before >= COMPLAINT_NANOS && complainedNanos.compareAndSet(before, now)) {
+    long before = lastWarningNanos.get();
+    if (now - before >= WARNING_INTERVAL_NANOS && lastWarningNanos.compareAndSet(before, now)) {
       LOG.warn(
           "cannot open a socket while {} connections are open; check the limit of"
               + " open files (ulimit -n): {}",

@@ -86,12 +86,12 @@ final class TcpRelay extends ChannelInboundHandlerAdapter {
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
     if (other != null) {
-      closeBehindAll(other);
+      closeAfterFlush(other);
     }
   }
 
   /// Closes a side after all pending bytes are written.
-  private static void closeBehindAll(DuplexChannel side) {
+  private static void closeAfterFlush(DuplexChannel side) {
     side.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(_ -> close(side));
   }
 

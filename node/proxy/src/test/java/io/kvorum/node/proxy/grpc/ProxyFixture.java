@@ -64,7 +64,7 @@ final class ProxyFixture implements AutoCloseable {
   }
 
   /// What comes on a stream, and how it ends.
-  static class Heard<T> implements StreamObserver<T> {
+  static class ReplyListener<T> implements StreamObserver<T> {
     final BlockingQueue<T> answers = new LinkedBlockingQueue<>();
     private final BlockingQueue<Status> end = new LinkedBlockingQueue<>();
 
@@ -97,7 +97,7 @@ final class ProxyFixture implements AutoCloseable {
   }
 
   /// A client that renews leases on one stream.
-  final class Renewing extends Heard<LeaseKeepAliveResponse> {
+  final class Renewing extends ReplyListener<LeaseKeepAliveResponse> {
     private final StreamObserver<LeaseKeepAliveRequest> requests =
         LeaseGrpc.newStub(channel).leaseKeepAlive(this);
 
@@ -108,7 +108,7 @@ final class ProxyFixture implements AutoCloseable {
   }
 
   /// A client that watches on one stream.
-  final class Watching extends Heard<WatchResponse> {
+  final class Watching extends ReplyListener<WatchResponse> {
     private final StreamObserver<WatchRequest> requests = WatchGrpc.newStub(channel).watch(this);
 
     void watch(WatchCreateRequest.Builder request) {

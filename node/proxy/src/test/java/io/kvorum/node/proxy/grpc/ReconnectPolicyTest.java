@@ -48,15 +48,18 @@ final class ReconnectPolicyTest {
   @Test
   void whoHasLostItsMember_isToldToAskAgain() {
     Status told =
-        ReconnectPolicy.told(Status.CANCELLED.withDescription("etcdserver: watch canceled"));
+        ReconnectPolicy.statusForClient(
+            Status.CANCELLED.withDescription("etcdserver: watch canceled"));
     assertThat(told.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(told.getDescription())
         .isEqualTo("lost the connection to the member: CANCELLED: etcdserver: watch canceled");
-    assertThat(ReconnectPolicy.told(Status.INTERNAL).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-    assertThat(ReconnectPolicy.told(Status.OK).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(ReconnectPolicy.statusForClient(Status.INTERNAL).getCode())
+        .isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(ReconnectPolicy.statusForClient(Status.OK).getCode())
+        .isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(losses.pauseMillis(Status.OK, 0)).isEqualTo(20);
     Status refused = Status.PERMISSION_DENIED.withDescription("etcdserver: permission denied");
-    assertThat(ReconnectPolicy.told(refused)).isEqualTo(refused);
+    assertThat(ReconnectPolicy.statusForClient(refused)).isEqualTo(refused);
   }
 
   @Test

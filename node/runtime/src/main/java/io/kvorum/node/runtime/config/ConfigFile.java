@@ -140,10 +140,10 @@ final class ConfigFile {
             texts);
     try {
       if (yaml.compose(new StringReader(text)) instanceof MappingNode root) {
-        noteRepeated(root);
+        checkDuplicateKeys(root);
         for (NodeTuple pair : root.getValue()) {
           if (pair.getValueNode() instanceof MappingNode object) {
-            noteRepeated(object);
+            checkDuplicateKeys(object);
           }
         }
       }
@@ -157,12 +157,12 @@ final class ConfigFile {
   }
 
   /// Warns of duplicate keys; the last one wins, as in etcd. A duplicate security key is an error.
-  private void noteRepeated(MappingNode object) {
+  private void checkDuplicateKeys(MappingNode object) {
     var seen = new HashSet<String>();
     for (NodeTuple pair : object.getValue()) {
       if (pair.getKeyNode() instanceof ScalarNode key && !seen.add(key.getValue())) {
         String what = "key \"" + key.getValue() + "\" is given twice";
-        if (SpellingSuggestions.of(key.getValue(), known()).wasToGuard()) {
+        if (SpellingSuggestions.of(key.getValue(), known()).isSecuritySetting()) {
           throw failure(what);
         }
         notices.accept(
@@ -250,7 +250,7 @@ final class ConfigFile {
 
   private void ignore(String key, SpellingSuggestions misspelling) {
     String what = "unknown key \"" + key + "\"";
-    if (misspelling.wasToGuard()) {
+    if (misspelling.isSecuritySetting()) {
       throw failure(what + misspelling.suggestion());
     }
     notices.accept(

@@ -11,7 +11,7 @@ public record Flag<T>(
     ValueType<T> type,
     String defaultText,
     String help,
-    FlagSupport standing) {
+    FlagSupport support) {
 
   /// The environment variable of this flag.
   public String environmentName() {

@@ -24,7 +24,7 @@ public final class FlagTable {
 
   /// Whether a flag is boolean. A renamed flag has the type of its replacement.
   static boolean isSwitch(Flag<?> flag) {
-    return flag.standing() instanceof FlagSupport.Renamed(String to)
+    return flag.support() instanceof FlagSupport.Renamed(String to)
         ? named(to).isSwitch()
         : flag.isSwitch();
   }

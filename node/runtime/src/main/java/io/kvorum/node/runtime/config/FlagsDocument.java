@@ -23,7 +23,7 @@ final class FlagsDocument {
     }
     text.append("\n## Old names\n\n| flag | standing | meaning |\n|---|---|---|\n");
     for (Flag<?> flag : LegacyFlags.ALL) {
-      text.append("| `--%s` | %s | %s |\n".formatted(flag.name(), standing(flag), flag.help()));
+      text.append("| `--%s` | %s | %s |\n".formatted(flag.name(), support(flag), flag.help()));
     }
     text.append("\n## Exit codes\n\n| code | meaning |\n|---|---|\n");
     for (ExitCode code : ExitCode.values()) {
@@ -36,11 +36,11 @@ final class FlagsDocument {
     String defaultText = flag.defaultText().isEmpty() ? "" : "`" + flag.defaultText() + "`";
     text.append(
         "| `--%s` | %s | %s | %s |\n"
-            .formatted(flag.name(), defaultText, standing(flag), flag.help().replace("|", "\\|")));
+            .formatted(flag.name(), defaultText, support(flag), flag.help().replace("|", "\\|")));
   }
 
-  private static String standing(Flag<?> flag) {
-    return switch (flag.standing()) {
+  private static String support(Flag<?> flag) {
+    return switch (flag.support()) {
       case FlagSupport.Works() -> "works";
       case FlagSupport.NoEffect(_) -> "no effect";
       case FlagSupport.Refused(_) -> "refused";

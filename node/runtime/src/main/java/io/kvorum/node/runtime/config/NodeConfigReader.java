@@ -290,7 +290,7 @@ public final class NodeConfigReader {
         }
       }
     }
-    tls.requireSense("--cipher-suites");
+    tls.requireConsistent("--cipher-suites");
     return tls;
   }
 

@@ -28,7 +28,7 @@ public final class ProxyConfigReader {
   }
 
   /// Whether a command line is for the proxy or the gateway.
-  public static boolean concerns(List<String> arguments) {
+  public static boolean handles(List<String> arguments) {
     return !arguments.isEmpty()
         && (arguments.getFirst().equals(GrpcProxyFlags.LIST_OF_ALL.program())
             || arguments.getFirst().equals(GatewayFlags.LIST.program()));
@@ -183,7 +183,7 @@ public final class ProxyConfigReader {
                 ? Math.toIntExact(settings.value(GrpcProxyFlags.SELF_SIGNED_CERT_VALIDITY))
                 : 0);
     TlsFiles.requireBoth(tls.certificate(), "cert-file", tls.key(), "key-file");
-    tls.requireSense("--listen-cipher-suites");
+    tls.requireConsistent("--listen-cipher-suites");
     return tls;
   }
 }

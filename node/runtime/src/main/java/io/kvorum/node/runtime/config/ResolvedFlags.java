@@ -33,7 +33,7 @@ final class ResolvedFlags {
   static ResolvedFlags gather(Map<String, FlagValue> commandLine, Function<String, Flag<?>> table) {
     var settings = new ResolvedFlags(table);
     settings.given.putAll(commandLine);
-    settings.judgeStandings();
+    settings.checkFlagSupport();
     return settings;
   }
 
@@ -43,16 +43,16 @@ final class ResolvedFlags {
     String fileFlag = MemberFlags.CONFIG_FILE.name();
     FlagValue file = commandLine.getOrDefault(fileFlag, variables.get(fileFlag));
     if (file != null && !file.text().isEmpty()) {
-      settings.noteIgnored(file, commandLine, variables);
+      settings.reportIgnored(file, commandLine, variables);
       settings.given.putAll(ConfigFile.read(file.text(), settings.notices::add));
     } else {
-      settings.noteShadowed(commandLine, variables);
+      settings.reportShadowed(commandLine, variables);
       settings.given.putAll(variables);
       settings.given.putAll(commandLine);
     }
     settings.moveOldNames();
-    settings.judgeStandings();
-    settings.judgeGates();
+    settings.checkFlagSupport();
+    settings.checkFeatureGates();
     return settings;
   }
 
@@ -107,13 +107,13 @@ final class ResolvedFlags {
                 .replace('_', '-'),
             FlagTable.all().stream().collect(Collectors.toMap(Flag::name, Flag::name)));
     String what = "unrecognized environment variable " + name + misspelling.suggestion();
-    if (misspelling.wasToGuard()) {
+    if (misspelling.isSecuritySetting()) {
       throw StartFailure.configuration(what);
     }
     notices.add(ConfigNotice.warning(what));
   }
 
-  private void noteIgnored(
+  private void reportIgnored(
       FlagValue file, Map<String, FlagValue> commandLine, Map<String, FlagValue> variables) {
     var ignored = new ArrayList<String>();
     commandLine.forEach((name, text) -> addIgnored(ignored, name, text));
@@ -134,7 +134,8 @@ final class ResolvedFlags {
     }
   }
 
-  private void noteShadowed(Map<String, FlagValue> commandLine, Map<String, FlagValue> variables) {
+  private void reportShadowed(
+      Map<String, FlagValue> commandLine, Map<String, FlagValue> variables) {
     for (String name : variables.keySet()) {
       if (commandLine.containsKey(name)) {
         notices.add(
@@ -152,7 +153,7 @@ final class ResolvedFlags {
       String name = entry.getKey();
       FlagValue text = entry.getValue();
       Flag<?> flag = FlagTable.named(name);
-      if (flag.standing() instanceof FlagSupport.Renamed(String to)) {
+      if (flag.support() instanceof FlagSupport.Renamed(String to)) {
         if (given.containsKey(to)) {
           throw StartFailure.configuration(
               "--" + name + " is the old name of --" + to + ": set only --" + to);
@@ -165,13 +166,13 @@ final class ResolvedFlags {
     }
   }
 
-  private void judgeStandings() {
+  private void checkFlagSupport() {
     given.forEach((name, text) -> judge(table.apply(name), text));
   }
 
   private <T> void judge(Flag<T> flag, FlagValue text) {
     T value = parse(flag, text);
-    switch (flag.standing()) {
+    switch (flag.support()) {
       case FlagSupport.Works(), FlagSupport.Renamed(_) -> {}
       case FlagSupport.NoEffect(String why) -> {
         if (!value.equals(flag.defaultValue())) {
@@ -198,7 +199,7 @@ final class ResolvedFlags {
     }
   }
 
-  private void judgeGates() {
+  private void checkFeatureGates() {
     FlagValue text = given.get(MemberFlags.FEATURE_GATES.name());
     if (text != null) {
       try {

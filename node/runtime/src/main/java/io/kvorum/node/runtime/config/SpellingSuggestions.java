@@ -12,15 +12,14 @@ import java.util.Optional;
 record SpellingSuggestions(String name, Optional<Map.Entry<String, String>> meant) {
 
   /// One typo is tolerated per this many letters.
-  private static final int LETTERS_PER_MISTAKE = 4;
+  private static final int LETTERS_PER_TYPO = 4;
 
   /// @param known maps the known names to their flags
   static SpellingSuggestions of(String name, Map<String, String> known) {
     return new SpellingSuggestions(
         name,
         known.entrySet().stream()
-            .filter(
-                other -> mistakes(name, other.getKey()) <= 1 + name.length() / LETTERS_PER_MISTAKE)
+            .filter(other -> mistakes(name, other.getKey()) <= 1 + name.length() / LETTERS_PER_TYPO)
             .min(
                 Comparator.<Map.Entry<String, String>>comparingInt(
                         other -> mistakes(name, other.getKey()))
@@ -28,7 +27,7 @@ record SpellingSuggestions(String name, Optional<Map.Entry<String, String>> mean
   }
 
   /// Whether the intended name is a security setting.
-  boolean wasToGuard() {
+  boolean isSecuritySetting() {
     return meant.map(Map.Entry::getValue).filter(SpellingSuggestions::guards).isPresent();
   }
 

@@ -63,7 +63,7 @@ public record TlsFiles(
   /// Rejects contradictory TLS versions and cipher suites.
   ///
   /// @param suitesFlag the flag that sets the cipher suites
-  void requireSense(String suitesFlag) {
+  void requireConsistent(String suitesFlag) {
     if (maxVersion.equals("TLS1.2") && minVersion.equals("TLS1.3")) {
       throw StartFailure.configuration(
           "--tls-min-version=TLS1.3 is above --tls-max-version=TLS1.2");

@@ -29,7 +29,7 @@ public record HttpCall(
   public record Client(SocketAddress address, boolean secure, String commonName) {}
 
   /// Matches an absolute URL as the request target. Some proxies forward that form unchanged.
-  private static final Pattern WHOLE_URL = Pattern.compile("(?i)https?://([^/?#]*)(.*)");
+  private static final Pattern ABSOLUTE_URL = Pattern.compile("(?i)https?://([^/?#]*)(.*)");
 
   /// Parses a request.
   ///
@@ -37,7 +37,7 @@ public record HttpCall(
   /// @throws IllegalArgumentException if it cannot be decoded
   public static HttpCall of(
       String method, String target, Map<String, String> headers, Client client) {
-    Matcher url = WHOLE_URL.matcher(target);
+    Matcher url = ABSOLUTE_URL.matcher(target);
     if (url.matches()) {
       var others = new HashMap<>(headers);
       others.put("host", url.group(1));

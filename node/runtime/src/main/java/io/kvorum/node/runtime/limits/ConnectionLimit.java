@@ -18,7 +18,7 @@ public final class ConnectionLimit {
   private static final Logger LOG = LoggerFactory.getLogger("front");
 
   /// The minimum interval between log lines about rejected connections.
-  private static final long COMPLAINT_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /// The memory of an idle TLS connection.
   private static final long CONNECTION_BYTES = 32 << 10;
@@ -27,7 +27,8 @@ public final class ConnectionLimit {
   private final String whose;
   private final int most;
   private final AtomicInteger open = new AtomicInteger();
-  private final AtomicLong complainedNanos = new AtomicLong(System.nanoTime() - COMPLAINT_NANOS);
+  private final AtomicLong lastWarningNanos =
+      new AtomicLong(System.nanoTime() - WARNING_INTERVAL_NANOS);
 
   /// @param whose the kind of callers, for the log
   /// @param files how many connections the open-file limit allows
@@ -63,7 +64,7 @@ public final class ConnectionLimit {
       if (open.incrementAndGet() - spare > most) {
         open.decrementAndGet();
         connection.unsafe().closeForcibly();
-        complain();
+        logWarning();
         return;
       }
       connection.closeFuture().addListener(_ -> open.decrementAndGet());
@@ -72,10 +73,10 @@ public final class ConnectionLimit {
     }
   }
 
-  private void complain() {
+  private void logWarning() {
     long now = System.nanoTime();
-    long last = complainedNanos.get();
-    if (now - last >= COMPLAINT_NANOS && complainedNanos.compareAndSet(last, now)) {
+    long last = lastWarningNanos.get();
+    if (now - last >= WARNING_INTERVAL_NANOS && lastWarningNanos.compareAndSet(last, now)) {
       LOG.warn(
           "refusing new connections from {}: the limit of {} is reached; raise the"
               + " limit of open files (ulimit -n, LimitNOFILE) or the memory limit",

@@ -50,7 +50,7 @@ public final class Logs {
     }
     Level level = level(logging.level());
     root.setLevel(level);
-    quieten(context, level);
+    limitLibraryLogs(context, level);
   }
 
   /// Logs to standard error if logging is not configured yet, for failures before the flags are
@@ -152,7 +152,7 @@ public final class Logs {
 
   /// Limits libraries to warnings and errors, and routes `java.util.logging`, which gRPC uses, to
   /// SLF4J.
-  private static void quieten(LoggerContext context, Level level) {
+  private static void limitLibraryLogs(LoggerContext context, Level level) {
     Level libraries = level.isGreaterOrEqual(Level.WARN) ? level : Level.WARN;
     LIBRARIES.forEach(library -> context.getLogger(library).setLevel(libraries));
     NOISY.forEach(logger -> context.getLogger(logger).setLevel(Level.ERROR));

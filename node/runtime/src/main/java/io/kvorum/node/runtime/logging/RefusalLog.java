@@ -42,7 +42,7 @@ public final class RefusalLog {
   /// Counts a refusal, and logs it within the rate limit.
   ///
   /// @param remote null if the connection was already closed
-  public void note(@Nullable SocketAddress remote, String cause) {
+  public void record(@Nullable SocketAddress remote, String cause) {
     count.increment();
     String from = remote == null ? "an unknown address" : text(remote);
     String start = cause.substring(0, Math.min(cause.length(), MAX_CAUSE_LENGTH));

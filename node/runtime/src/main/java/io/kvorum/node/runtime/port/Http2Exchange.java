@@ -48,7 +48,7 @@ final class Http2Exchange implements HttpReply {
   private boolean wanted;
   private boolean handing;
   private boolean ended;
-  private boolean endTold;
+  private boolean endReported;
   private boolean answered;
 
   Http2Exchange(
@@ -130,8 +130,8 @@ final class Http2Exchange implements HttpReply {
       acknowledge(piece.length);
       listener.piece(piece);
     }
-    if (!answered && ended && waiting.isEmpty() && wanted && !endTold) {
-      endTold = true;
+    if (!answered && ended && waiting.isEmpty() && wanted && !endReported) {
+      endReported = true;
       cancelDeadline();
       listener.bodyEnded();
     }

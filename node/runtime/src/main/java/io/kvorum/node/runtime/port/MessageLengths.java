@@ -40,7 +40,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
   private final Http2Connection.PropertyKey places;
 
   /// The memory reserved by all streams of this connection.
-  private long takenByAll;
+  private long reservedByConnection;
 
   private MessageLengths(
       GrpcHttp2ConnectionHandler handler, int maxMessageBytes, RequestMemory memory) {
@@ -130,11 +130,11 @@ final class MessageLengths extends Http2FrameListenerDecorator {
 
     private boolean maybeTakeMemory() {
       giveMemory();
-      if (!memory.maybeTake(length, takenByAll)) {
+      if (!memory.maybeTake(length, reservedByConnection)) {
         return false;
       }
       taken = length;
-      takenByAll += taken;
+      reservedByConnection += taken;
       reservation =
           channel.eventLoop().schedule(this::giveMemory, RESERVED_SECONDS, TimeUnit.SECONDS);
       return true;
@@ -145,7 +145,7 @@ final class MessageLengths extends Http2FrameListenerDecorator {
         reservation.cancel(false);
         reservation = null;
         memory.give(taken);
-        takenByAll -= taken;
+        reservedByConnection -= taken;
       }
     }
   }

@@ -169,7 +169,7 @@ final class PortProtocols {
           hangUp(ctx);
         } else if (sslHandler != null
             && ApplicationProtocolNames.HTTP_2.equals(sslHandler.applicationProtocol())) {
-          speakHttp2(ctx);
+          configureHttp2(ctx);
         }
       }
       // grpc-netty's own start event ends here: this handler starts the negotiation itself.
@@ -201,12 +201,12 @@ final class PortProtocols {
         int known = Math.min(in.readableBytes(), preface.readableBytes());
         for (int i = 0; i < known; i++) {
           if (in.getByte(in.readerIndex() + i) != preface.getByte(i)) {
-            speakHttp1(ctx);
+            configureHttp1(ctx);
             return;
           }
         }
         if (known == preface.readableBytes()) {
-          speakHttp2(ctx);
+          configureHttp2(ctx);
         }
       } finally {
         preface.release();
@@ -219,7 +219,7 @@ final class PortProtocols {
       hangUp(ctx);
     }
 
-    private void speakHttp2(ChannelHandlerContext ctx) {
+    private void configureHttp2(ChannelHandlerContext ctx) {
       Attributes.Builder attributes =
           Attributes.newBuilder()
               .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, ctx.channel().localAddress())
@@ -241,7 +241,7 @@ final class PortProtocols {
       ctx.pipeline().remove(this);
     }
 
-    private void speakHttp1(ChannelHandlerContext ctx) {
+    private void configureHttp1(ChannelHandlerContext ctx) {
       if (pages == null) {
         hangUp(ctx);
         return;

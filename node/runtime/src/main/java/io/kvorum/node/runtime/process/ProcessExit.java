@@ -24,7 +24,7 @@ public final class ProcessExit {
   private static final long CLOSING_NANOS = TimeUnit.SECONDS.toNanos(25);
 
   /// How long the last log line may block on a slow log reader.
-  private static final long LAST_WORDS_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long FINAL_LOG_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /// Set for a JVM that writes a start-up cache during its normal exit. `_exit` is still looked up,
   /// so that the cache includes the lookup.
@@ -75,7 +75,7 @@ public final class ProcessExit {
 
   /// Logs the reason and exits, even if logging blocks.
   static void now(int code, String why) {
-    in(LAST_WORDS_NANOS, () -> exit(code));
+    in(FINAL_LOG_TIMEOUT_NANOS, () -> exit(code));
     LOG.warn(why);
     now(code);
   }

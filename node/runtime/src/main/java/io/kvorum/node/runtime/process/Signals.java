@@ -26,7 +26,7 @@ public final class Signals {
   }
 
   /// Logs the signal as the reason to stop, with etcd's message.
-  public static void tell(int number) {
+  public static void logReceived(int number) {
     LoggerFactory.getLogger("node")
         .atInfo()
         .addKeyValue("signal", number == SIGINT ? "interrupt" : "terminated")

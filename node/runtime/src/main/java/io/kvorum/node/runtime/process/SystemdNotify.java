@@ -19,7 +19,7 @@ public final class SystemdNotify {
   private SystemdNotify() {}
 
   /// Tells systemd, if it is present, that clients are being served.
-  public static void tellReady() {
+  public static void notifyReady() {
     String place = System.getenv(SOCKET);
     if (place == null || place.isEmpty()) {
       return;

@@ -37,12 +37,12 @@ public final class ClientTls {
     return new TlsReloader(
         List.of(files.certificate(), files.key(), files.authorities()),
         () -> {
-          requireNobodysName(files);
+          requireNoCommonName(files);
           return of("--", files);
         });
   }
 
-  private static void requireNobodysName(DiscoveryConfig.Tls files) {
+  private static void requireNoCommonName(DiscoveryConfig.Tls files) {
     if (files.certificate().isEmpty()) {
       return;
     }
@@ -87,7 +87,7 @@ public final class ClientTls {
     }
     builder.trustManager(
         files.trustsAll()
-            ? Trust.inEverybody(_ -> {})
+            ? Trust.anyCertificate(_ -> {})
             : Trust.in(authorities(flagPrefix, files), _ -> {}));
     try {
       return builder.build();

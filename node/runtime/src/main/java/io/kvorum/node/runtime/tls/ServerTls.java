@@ -47,7 +47,7 @@ public final class ServerTls {
   public @Nullable String refusal(SSLSession session, @Nullable SocketAddress remote) {
     String refusal = refusal(session);
     if (refusal != null) {
-      RefusalLog.CONNECTIONS.note(remote, refusal);
+      RefusalLog.CONNECTIONS.record(remote, refusal);
     }
     return refusal;
   }
@@ -55,7 +55,7 @@ public final class ServerTls {
   /// Records a failed handshake. A plain disconnect, as from port scans and probes, is ignored.
   public static void failed(@Nullable SocketAddress remote, Throwable cause) {
     if (!(cause instanceof ClosedChannelException)) {
-      RefusalLog.CONNECTIONS.note(remote, String.valueOf(cause.getMessage()));
+      RefusalLog.CONNECTIONS.record(remote, String.valueOf(cause.getMessage()));
     }
   }
 

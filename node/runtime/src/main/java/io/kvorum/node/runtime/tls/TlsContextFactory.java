@@ -74,7 +74,7 @@ final class TlsContextFactory {
         builder,
         GRPC_ONLY,
         nobodyToTrust
-            ? Trust.inEverybody(rules()::check)
+            ? Trust.anyCertificate(rules()::check)
             : Trust.in(authorities(), rules()::check));
   }
 

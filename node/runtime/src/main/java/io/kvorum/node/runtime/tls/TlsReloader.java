@@ -25,7 +25,7 @@ final class TlsReloader implements Supplier<SslContext> {
   private final Supplier<SslContext> source;
   private SslContext context;
   private List<Object> state;
-  private long lookedNanos;
+  private long lastCheckNanos;
 
   /// @param files the configured paths; empty ones are skipped
   TlsReloader(List<String> files, Supplier<SslContext> source) {
@@ -33,14 +33,14 @@ final class TlsReloader implements Supplier<SslContext> {
     this.source = source;
     this.state = look();
     this.context = source.get();
-    this.lookedNanos = System.nanoTime();
+    this.lastCheckNanos = System.nanoTime();
   }
 
   @Override
   public synchronized SslContext get() {
     long now = System.nanoTime();
-    if (now - lookedNanos >= LOOK_NANOS) {
-      lookedNanos = now;
+    if (now - lastCheckNanos >= LOOK_NANOS) {
+      lastCheckNanos = now;
       List<Object> seen = look();
       if (!seen.equals(state)) {
         renew(seen);

@@ -44,7 +44,7 @@ final class WorkingFlagsTest {
     var working = new LinkedHashSet<Flag<?>>(FlagTable.all());
     working.addAll(GrpcProxyFlags.LIST_OF_ALL.flags());
     working.addAll(GatewayFlags.LIST.flags());
-    working.removeIf(flag -> !(flag.standing() instanceof FlagSupport.Works));
+    working.removeIf(flag -> !(flag.support() instanceof FlagSupport.Works));
     assertThat(working).hasSizeGreaterThan(100);
     for (Class<?> table : TABLES) {
       for (Field field : table.getDeclaredFields()) {

@@ -27,7 +27,7 @@ final class RefusalLogTest {
     long before = RefusalLog.LOGINS.count();
     try {
       for (int i = 0; i < MANY; i++) {
-        RefusalLog.LOGINS.note(new InetSocketAddress(InetAddress.getLoopbackAddress(), 5), cause);
+        RefusalLog.LOGINS.record(new InetSocketAddress(InetAddress.getLoopbackAddress(), 5), cause);
       }
     } finally {
       log.detachAppender(lines);

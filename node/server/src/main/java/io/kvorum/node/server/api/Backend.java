@@ -52,7 +52,7 @@ public interface Backend {
   PageCounts pageCounts();
 
   /// The memory budget for responses that are being read or sent.
-  ResponseMemory answerMemory();
+  ResponseMemory responseMemory();
 
   /// Submits a request to the Raft stage. The request always gets an answer.
   void submit(Request request);
@@ -75,7 +75,7 @@ public interface Backend {
 
   List<Alarm> alarms();
 
-  LocalStatus.Standing standing();
+  LocalStatus.Summary currentStatus();
 
   MemberCounters counters();
 }

@@ -56,7 +56,7 @@ public sealed interface ClientIdentity {
     if (!(this instanceof Known(Identity(String user, long since))) || user.isEmpty()) {
       return refusal(accounts, want);
     }
-    if (accounts.enabled() && !accounts.honours(user, since)) {
+    if (accounts.enabled() && !accounts.isTokenValid(user, since)) {
       return ApiError.INVALID_AUTH_TOKEN;
     }
     return new Known(new Identity(user, accounts.revision())).refusal(accounts, want);

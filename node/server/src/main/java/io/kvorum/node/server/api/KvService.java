@@ -294,14 +294,14 @@ public final class KvService extends KVGrpc.KVImplBase {
     Optional<Outcome.Failure> refusal = CommandCheck.refusal(command, maxTxnOperations);
     if (refusal.isPresent()) {
       call.fail(ApiErrors.of(refusal.get()));
-    } else if (command instanceof Command.Txn txn && !TxnWork.of(txn).isSlight()) {
+    } else if (command instanceof Command.Txn txn && !TxnWork.of(txn).isLightweight()) {
       ClientIdentity.Credentials credentials = ClientIdentity.Credentials.current();
       if (!backend
-          .answerMemory()
+          .responseMemory()
           .offer(
               backend::offerSlowRead,
               TxnWork.of(txn).bytes(),
-              () -> proposeIfAffordable(txn, credentials, call))) {
+              () -> proposeIfWithinReadLimit(txn, credentials, call))) {
         call.fail(ApiError.TOO_MANY_REQUESTS);
       }
     } else {
@@ -311,16 +311,16 @@ public final class KvService extends KVGrpc.KVImplBase {
 
   /// Runs on a slow reader. Permissions are checked when the transaction is applied. The check here
   /// only keeps unauthenticated callers from causing work.
-  private void proposeIfAffordable(
+  private void proposeIfWithinReadLimit(
       Command.Txn txn, ClientIdentity.Credentials credentials, UnaryCall<?> call) {
     if (!call.isOpen()) {
       return;
     }
     try (ReadView view = backend.retainView()) {
-      ApiError refusal = credentials.caller().refusal(view.accounts(), Access::anybody);
+      ApiError refusal = credentials.caller().refusal(view.accounts(), Access::anyUser);
       if (refusal != null) {
         call.fail(refusal);
-      } else if (view.affords(txn)) {
+      } else if (view.isWithinReadLimit(txn)) {
         admission.propose(txn, credentials, call);
       } else {
         call.fail(ApiError.TOO_MUCH_WORK);

@@ -51,7 +51,7 @@ public final class PreconditionInterceptor implements ServerInterceptor {
     if (backend.isLearner() && !Methods.named(method.getFullMethodName()).servedByLearner()) {
       return refused(call, ApiError.LEARNER_CANNOT_SERVE);
     }
-    if (!saysItsVersionInText(headers)) {
+    if (!hasTextVersion(headers)) {
       return refused(call, ApiError.INVALID_CLIENT_API_VERSION);
     }
     boolean leaderRequired = "true".equals(headers.get(HAS_LEADER));
@@ -67,7 +67,7 @@ public final class PreconditionInterceptor implements ServerInterceptor {
             Context.current().withValue(LEADER_REQUIRED, true), call, headers, next);
   }
 
-  static boolean saysItsVersionInText(Metadata headers) {
+  static boolean hasTextVersion(Metadata headers) {
     return !Boolean.FALSE.equals(headers.get(VERSION_IS_TEXT));
   }
 

@@ -45,7 +45,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
   /// The count and the store's revision at the first chunk.
   private long total = -1;
 
-  private long told;
+  private long reportedRevision;
 
   private RangeStream(
       Backend backend, RangeQuery query, ServerCallStreamObserver<RangeStreamResponse> call) {
@@ -156,14 +156,17 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
   private boolean send(RangeResult result, long revision, long current) {
     if (total < 0) {
       total = result.count();
-      told = current;
+      reportedRevision = current;
     }
     sent += result.kvs().size();
     boolean last = !result.more() || sent >= limit;
     var piece = RangeResponse.newBuilder();
     result.kvs().forEach(kv -> piece.addKvs(ResponseWriter.keyValue(kv)));
     if (last) {
-      piece.setHeader(header(told)).setCount(total).setMore(total > sent && !rest.countOnly());
+      piece
+          .setHeader(header(reportedRevision))
+          .setCount(total)
+          .setMore(total > sent && !rest.countOnly());
     }
     RangeStreamResponse message = RangeStreamResponse.newBuilder().setRangeResponse(piece).build();
     if (last) {

@@ -26,15 +26,15 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
 
   private final ClientIdentity caller;
   private final ResponseMemory.Share memory;
-  private final boolean toldOfItsEnd;
+  private final boolean notifiedOnClose;
 
   /// When the request arrived.
   final long beganNanos = System.nanoTime();
 
   protected ViewRead(Backend backend, StreamObserver<T> client) {
     super(backend, client);
-    memory = backend.answerMemory().share();
-    toldOfItsEnd = client instanceof ServerCallStreamObserver<T>;
+    memory = backend.responseMemory().share();
+    notifiedOnClose = client instanceof ServerCallStreamObserver<T>;
     if (client instanceof ServerCallStreamObserver<T> call) {
       // The first runs when the response is written, the second when the client cancels.
       call.setOnCloseHandler(memory::close);
@@ -90,7 +90,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     if (maxRows(view) <= MAX_ROWS_ON_EVENT_LOOP) {
       serveFrom(view);
     } else if (!backend
-        .answerMemory()
+        .responseMemory()
         .offer(backend::offerSlowRead, requestBytes(), () -> serveFrom(view))) {
       view.close();
       fail(ApiError.TOO_MANY_REQUESTS);
@@ -116,7 +116,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
         case Outcome.Success success -> respond(response(success));
       }
     } finally {
-      if (!toldOfItsEnd) {
+      if (!notifiedOnClose) {
         memory.close();
       }
     }

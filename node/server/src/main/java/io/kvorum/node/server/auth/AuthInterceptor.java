@@ -96,7 +96,7 @@ final class AuthInterceptor implements ServerInterceptor {
 
   private ClientIdentity caller(String token) {
     return switch (tokens.resolve(token, backend.accounts())) {
-      case TokenProvider.Resolution.Good(Identity identity) -> new ClientIdentity.Known(identity);
+      case TokenProvider.Resolution.Valid(Identity identity) -> new ClientIdentity.Known(identity);
       case TokenProvider.Resolution.Bad _, TokenProvider.Resolution.Later _ ->
           new ClientIdentity.BadToken();
     };
@@ -131,7 +131,7 @@ final class AuthInterceptor implements ServerInterceptor {
   private @Nullable ApiError refusal(String method, ClientIdentity.Credentials credentials) {
     return switch (Methods.named(method).callers()) {
       case ANYONE, HANDLER -> null;
-      case USER -> credentials.caller().refusal(backend.accounts(), Access::anybody);
+      case USER -> credentials.caller().refusal(backend.accounts(), Access::anyUser);
       case ROOT -> credentials.caller().refusal(backend.accounts(), Access::root);
     };
   }
@@ -171,7 +171,7 @@ final class AuthInterceptor implements ServerInterceptor {
       listener = real;
     }
 
-    private void tell(Consumer<ServerCall.Listener<Q>> event) {
+    private void dispatch(Consumer<ServerCall.Listener<Q>> event) {
       if (listener == null) {
         early.add(event);
       } else {
@@ -181,27 +181,27 @@ final class AuthInterceptor implements ServerInterceptor {
 
     @Override
     public void onMessage(Q message) {
-      tell(real -> real.onMessage(message));
+      dispatch(real -> real.onMessage(message));
     }
 
     @Override
     public void onHalfClose() {
-      tell(ServerCall.Listener::onHalfClose);
+      dispatch(ServerCall.Listener::onHalfClose);
     }
 
     @Override
     public void onCancel() {
-      tell(ServerCall.Listener::onCancel);
+      dispatch(ServerCall.Listener::onCancel);
     }
 
     @Override
     public void onComplete() {
-      tell(ServerCall.Listener::onComplete);
+      dispatch(ServerCall.Listener::onComplete);
     }
 
     @Override
     public void onReady() {
-      tell(ServerCall.Listener::onReady);
+      dispatch(ServerCall.Listener::onReady);
     }
   }
 }

@@ -38,7 +38,7 @@ public final class Authentication implements AutoCloseable {
     long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     entries =
         new StateWaiters(
-            timeoutNanos, System::nanoTime, ReadView::appliedIndex, simple::heardIndex);
+            timeoutNanos, System::nanoTime, ReadView::appliedIndex, simple::processedIndex);
     interceptor = new AuthInterceptor(backend, tokens, settings.certificateNames(), entries);
   }
 

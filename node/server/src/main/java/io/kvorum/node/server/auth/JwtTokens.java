@@ -91,8 +91,8 @@ final class JwtTokens implements TokenProvider {
     boolean valid = number(claims, "nbf", 0) <= now && now < number(claims, "exp", Long.MAX_VALUE);
     String user = text(claims, "username");
     long revision = number(claims, "revision", 0);
-    return valid && revision > 0 && accounts.honours(user, revision)
-        ? new Resolution.Good(new Identity(user, revision))
+    return valid && revision > 0 && accounts.isTokenValid(user, revision)
+        ? new Resolution.Valid(new Identity(user, revision))
         : BAD;
   }
 

@@ -88,7 +88,7 @@ final class Logins {
     private void compare(Accounts accounts) {
       Optional<User> user = accounts.user(request.getName());
       if (user.isEmpty()) {
-        passwords.matchNobody(request.getPassword());
+        passwords.matchDummyHash(request.getPassword());
         reject(ApiError.AUTH_FAILED, "no such user");
       } else if (user.get().passwordless()) {
         reject(ApiError.PASSWORDLESS_USER, "the user has no password");
@@ -101,7 +101,7 @@ final class Logins {
 
     /// @param cause only for the log, so that clients cannot learn whether a user exists
     private void reject(ApiError error, String cause) {
-      RefusalLog.LOGINS.note(remote, cause + ", user " + request.getName());
+      RefusalLog.LOGINS.record(remote, cause + ", user " + request.getName());
       fail(error);
     }
 

@@ -43,7 +43,7 @@ final class Passwords implements AutoCloseable {
   private final ThreadPoolExecutor hashing = threads("new-passwords-", HASHING);
 
   /// A dummy hash for unknown users, so that the response time does not reveal which users exist.
-  private final String nobodysHash;
+  private final String dummyHash;
 
   private long offered;
 
@@ -54,7 +54,7 @@ final class Passwords implements AutoCloseable {
             BCrypt.Version.VERSION_2A,
             new SecureRandom(),
             LongPasswordStrategies.strict(BCrypt.Version.VERSION_2A));
-    nobodysHash =
+    dummyHash =
         "$2a$%02d$".formatted(cost) + "N9qo8uLOickgx2ZMRZoMyeIjZAgcfl7p92ldGxad68LJZdL17lhWy";
   }
 
@@ -151,8 +151,8 @@ final class Passwords implements AutoCloseable {
         .verified;
   }
 
-  void matchNobody(String password) {
-    matches(password, nobodysHash);
+  void matchDummyHash(String password) {
+    matches(password, dummyHash);
   }
 
   @Override

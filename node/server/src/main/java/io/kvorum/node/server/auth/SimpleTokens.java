@@ -49,16 +49,16 @@ final class SimpleTokens implements TokenProvider, StateObserver {
 
   /// The tokens of all entries up to this index are stored. Clients get their response slightly
   /// earlier.
-  private volatile long heardIndex;
+  private volatile long processedIndex;
 
   SimpleTokens(Duration ttl, LongSupplier nanoTime, long appliedIndex) {
     this.ttlNanos = ttl.toNanos();
     this.nanoTime = nanoTime;
-    this.heardIndex = appliedIndex;
+    this.processedIndex = appliedIndex;
   }
 
-  long heardIndex() {
-    return heardIndex;
+  long processedIndex() {
+    return processedIndex;
   }
 
   @Override
@@ -103,7 +103,7 @@ final class SimpleTokens implements TokenProvider, StateObserver {
       return BAD;
     }
     // Read before the map: a token up to this index is either in the map or invalid.
-    long heard = heardIndex;
+    long heard = processedIndex;
     Given known = given.get(digest(token.substring(0, LETTERS)));
     if (known == null) {
       return index > heard ? new Resolution.Later(index) : BAD;
@@ -111,11 +111,11 @@ final class SimpleTokens implements TokenProvider, StateObserver {
     long now = nanoTime.getAsLong();
     if (known.index != index
         || now - known.expiresNanos >= 0
-        || !accounts.honours(known.user, known.authRevision)) {
+        || !accounts.isTokenValid(known.user, known.authRevision)) {
       return BAD;
     }
     known.expiresNanos = now + ttlNanos;
-    return new Resolution.Good(new Identity(known.user, accounts.revision()));
+    return new Resolution.Valid(new Identity(known.user, accounts.revision()));
   }
 
   @Override
@@ -123,7 +123,7 @@ final class SimpleTokens implements TokenProvider, StateObserver {
     if (applied.view().accounts().enabled()) {
       remember(applied.outcomes());
     }
-    heardIndex = applied.view().appliedIndex();
+    processedIndex = applied.view().appliedIndex();
   }
 
   private void remember(List<Outcome> outcomes) {
@@ -140,7 +140,7 @@ final class SimpleTokens implements TokenProvider, StateObserver {
   /// Snapshots have no tokens, so users whose login this member missed must log in again.
   @Override
   public void restored(ReadView view) {
-    heardIndex = view.appliedIndex();
+    processedIndex = view.appliedIndex();
   }
 
   /// Drops expired tokens.

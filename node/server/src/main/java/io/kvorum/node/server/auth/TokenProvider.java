@@ -20,7 +20,7 @@ interface TokenProvider {
 
   /// The result of checking a token.
   sealed interface Resolution {
-    record Good(Identity identity) implements Resolution {}
+    record Valid(Identity identity) implements Resolution {}
 
     record Bad() implements Resolution {}
 

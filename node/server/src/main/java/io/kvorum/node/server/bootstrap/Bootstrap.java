@@ -63,7 +63,7 @@ public final class Bootstrap {
   /// Access to the other members before this one runs.
   public interface Peers {
     /// Starts telling callers that this member is bootstrapping this cluster and has no data.
-    void tellFounding(long clusterId);
+    void announceBootstrap(long clusterId);
 
     /// Asks a member to describe the cluster, trying each of its URLs once.
     Answer ask(List<URI> peerUrls, long deadlineMillis);
@@ -195,7 +195,7 @@ public final class Bootstrap {
             .discovery()
             .map(this::discovered)
             .orElseGet(() -> InitialCluster.parse(flags.initialMembers(), flags.token()));
-    cluster.requireSound(config.name());
+    cluster.requireValid(config.name());
     return cluster;
   }
 
@@ -221,7 +221,7 @@ public final class Bootstrap {
     cluster.requireAdvertised(config.name(), config.cluster().advertisePeerUrls(), comparison);
     long clusterId = cluster.clusterId();
     long memberId = cluster.memberId(config.name());
-    peers.tellFounding(clusterId);
+    peers.announceBootstrap(clusterId);
     for (Answer.Known known : ask(cluster, new ClusterInquiry.Purpose.Found(clusterId)).known()) {
       requireUnstarted(known.view(), clusterId, memberId, known.from());
     }
@@ -298,7 +298,7 @@ public final class Bootstrap {
   }
 
   private Decision joined(InitialCluster cluster, DescribedCluster view) {
-    requireNoEarlierLife(cluster, view);
+    requireNotStartedBefore(cluster, view);
     NamedMember self = matched(cluster, view);
     requireNotRemoved(view, self.memberId());
     if (!self.name().isEmpty()) {
@@ -311,7 +311,7 @@ public final class Bootstrap {
 
   /// Fails if a started member has one of this member's URLs: this member has lost its data. This
   /// error takes precedence, because the flags may date from a time with other members.
-  private void requireNoEarlierLife(InitialCluster cluster, DescribedCluster view) {
+  private void requireNotStartedBefore(InitialCluster cluster, DescribedCluster view) {
     List<String> own = cluster.urls(config.name()).stream().map(Url::text).toList();
     for (NamedMember member : view.members()) {
       if (!member.name().isEmpty() && own.stream().anyMatch(member.peerUrls()::contains)) {

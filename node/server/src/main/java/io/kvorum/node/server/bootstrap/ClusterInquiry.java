@@ -102,7 +102,7 @@ final class ClusterInquiry {
   private void listen(Timeouts timeouts) throws InterruptedException {
     long begun = System.nanoTime();
     long limit = Long.MAX_VALUE;
-    while (!hasEverybodySpoken()) {
+    while (!allAnswersAreFinal()) {
       Reply reply = replies.poll(limit - (System.nanoTime() - begun), TimeUnit.NANOSECONDS);
       if (reply == null) {
         return;
@@ -118,7 +118,7 @@ final class ClusterInquiry {
   }
 
   /// Whether all answers are final, so that asking again is useless.
-  private boolean hasEverybodySpoken() {
+  private boolean allAnswersAreFinal() {
     boolean founds = purpose instanceof Purpose.Found;
     return latest.size() == others.size()
         && (founds || others.isEmpty() || isKnown())

@@ -36,7 +36,7 @@ record InitialCluster(Map<String, List<Url>> members, String token) {
   }
 
   /// Fails unless this member is listed and all URLs are distinct.
-  void requireSound(String name) {
+  void requireValid(String name) {
     if (!members.containsKey(name)) {
       throw configuration(
           "couldn't find local name \""

@@ -17,7 +17,7 @@ public record RestoredMember(DataDirectory.Identity identity, List<NamedMember> 
   public static RestoredMember of(
       String name, String initialCluster, String token, List<Url> advertised) {
     InitialCluster cluster = InitialCluster.parse(initialCluster, token);
-    cluster.requireSound(name);
+    cluster.requireValid(name);
     var comparison =
         new UrlComparison(host -> Arrays.asList(InetAddress.getAllByName(host)), Duration.ZERO);
     cluster.requireAdvertised(name, advertised, comparison);

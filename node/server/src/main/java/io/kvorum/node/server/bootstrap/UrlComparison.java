@@ -64,7 +64,7 @@ final class UrlComparison {
       Url url;
       try {
         url = Url.parse(text);
-        addresses = resolvePatiently(url.host());
+        addresses = resolveWithRetries(url.host());
       } catch (IllegalArgumentException | UnknownHostException e) {
         lastError = String.valueOf(e.getMessage());
         return null;
@@ -75,7 +75,7 @@ final class UrlComparison {
     return resolved;
   }
 
-  private List<InetAddress> resolvePatiently(String host) throws UnknownHostException {
+  private List<InetAddress> resolveWithRetries(String host) throws UnknownHostException {
     long deadline = System.nanoTime() + timeout.toNanos();
     while (true) {
       try {

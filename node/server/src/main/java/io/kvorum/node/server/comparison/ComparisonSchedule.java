@@ -11,17 +11,17 @@ final class ComparisonSchedule {
 
   /// The pause between automatic comparisons, as a multiple of their cost. With three members, each
   /// spends about 1% of a core.
-  private static final long REST = 100;
+  private static final long PAUSE_FACTOR = 100;
 
   /// The longest wait for the first comparison. By then a restarted member's clients are back.
-  private static final long LONGEST_FIRST_REST_NANOS = 10_000_000_000L;
+  private static final long MAX_FIRST_DELAY_NANOS = 10_000_000_000L;
 
   private final NodeConfig.Comparisons when;
 
   /// When the last comparison ended, or when this member started.
   private long endedNanos;
 
-  private long longestRestNanos = LONGEST_FIRST_REST_NANOS;
+  private long maxDelayNanos = MAX_FIRST_DELAY_NANOS;
 
   /// The compact revision at the last conclusive comparison; an impossible value before the first.
   private long comparedAt = Long.MIN_VALUE;
@@ -42,13 +42,13 @@ final class ComparisonSchedule {
         || (interval > 0 && rested >= interval)
         || (when.byItself()
             && compactRevision != comparedAt
-            && rested >= Math.min(REST * cost, longestRestNanos));
+            && rested >= Math.min(PAUSE_FACTOR * cost, maxDelayNanos));
   }
 
   /// @param compactRevision the compact revision before the comparison
   void ended(long nowNanos, HashVerdict verdict, long compactRevision) {
     endedNanos = nowNanos;
-    longestRestNanos = Long.MAX_VALUE;
+    maxDelayNanos = Long.MAX_VALUE;
     if (!(verdict instanceof HashVerdict.Unknown)) {
       comparedAt = compactRevision;
     }

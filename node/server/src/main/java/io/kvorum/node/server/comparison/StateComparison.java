@@ -75,13 +75,13 @@ public final class StateComparison {
   }
 
   /// Whether this member must compare before it serves clients.
-  public boolean comesFirst() {
-    return when.beforeServing() || isAccused(backend.alarms());
+  public boolean runsBeforeServing() {
+    return when.beforeServing() || hasCorruptAlarm(backend.alarms());
   }
 
   /// Runs `serve`, after a comparison if one is required.
   public void beforeServing(Runnable serve) {
-    if (!comesFirst()) {
+    if (!runsBeforeServing()) {
       serve.run();
       return;
     }
@@ -89,25 +89,25 @@ public final class StateComparison {
   }
 
   private void serveAfter(HashVerdict verdict, Runnable serve) {
-    if (accuses(verdict, self)) {
+    if (findsCorrupt(verdict, self)) {
       return;
     }
-    if (verdict instanceof HashVerdict.Agreed || !isAccused(backend.alarms())) {
+    if (verdict instanceof HashVerdict.Agreed || !hasCorruptAlarm(backend.alarms())) {
       serve.run();
     } else {
       var _ = loop.schedule(() -> beforeServing(serve), LOOK_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
-  private boolean isAccused(List<Alarm> alarms) {
-    return alarms.contains(accusation(self));
+  private boolean hasCorruptAlarm(List<Alarm> alarms) {
+    return alarms.contains(corruptAlarm(self));
   }
 
-  private static Alarm accusation(MemberId member) {
+  private static Alarm corruptAlarm(MemberId member) {
     return new Alarm(member.value(), Alarm.Type.CORRUPT_MEMBER);
   }
 
-  private static boolean accuses(HashVerdict verdict, MemberId member) {
+  private static boolean findsCorrupt(HashVerdict verdict, MemberId member) {
     return verdict instanceof HashVerdict.Agreed(SortedSet<MemberId> wrong)
         && wrong.contains(member);
   }
@@ -115,9 +115,9 @@ public final class StateComparison {
   private void look() {
     List<Alarm> alarms = backend.alarms();
     withdrawOfRemoved(alarms);
-    cleared &= isAccused(alarms);
+    cleared &= hasCorruptAlarm(alarms);
     boolean alone = backend.cluster().members().size() < 2;
-    boolean accused = isAccused(alarms) && !cleared;
+    boolean accused = hasCorruptAlarm(alarms) && !cleared;
     if (!alone
         && latest.isDone()
         && schedule.isDue(System.nanoTime(), accused, compactRevision(), backend.bytesInUse())) {
@@ -142,7 +142,7 @@ public final class StateComparison {
   private CompletableFuture<HashVerdict> compare() {
     if (latest.isDone()) {
       long compacted = compactRevision();
-      latest = findSurely().thenApplyAsync(verdict -> concluded(verdict, compacted), loop);
+      latest = findConfirmed().thenApplyAsync(verdict -> concluded(verdict, compacted), loop);
     }
     return latest;
   }
@@ -153,7 +153,7 @@ public final class StateComparison {
     }
   }
 
-  private CompletableFuture<HashVerdict> findSurely() {
+  private CompletableFuture<HashVerdict> findConfirmed() {
     return find()
         .thenCompose(first ->
             isQuiet(first)
@@ -204,10 +204,10 @@ public final class StateComparison {
     schedule.ended(System.nanoTime(), verdict, compacted);
     switch (verdict) {
       case HashVerdict.Agreed(SortedSet<MemberId> wrong) when wrong.contains(self) ->
-          accuse(self, this::end);
+          raiseCorruptAlarm(self, this::end);
       case HashVerdict.Agreed(SortedSet<MemberId> wrong) -> {
-        cleared = isAccused(backend.alarms());
-        wrong.forEach(member -> accuse(member, () -> {}));
+        cleared = hasCorruptAlarm(backend.alarms());
+        wrong.forEach(member -> raiseCorruptAlarm(member, () -> {}));
       }
       case HashVerdict.Torn _ ->
           LOG.error(
@@ -218,14 +218,14 @@ public final class StateComparison {
     return verdict;
   }
 
-  private void accuse(MemberId member, Runnable then) {
+  private void raiseCorruptAlarm(MemberId member, Runnable then) {
     LOG.error(
         "the data of member {} differs from the majority's; remove that member and add a new one",
         member);
-    if (backend.alarms().contains(accusation(member))) {
+    if (backend.alarms().contains(corruptAlarm(member))) {
       then.run();
     } else {
-      propose(Alarm.Action.ACTIVATE, accusation(member), then);
+      propose(Alarm.Action.ACTIVATE, corruptAlarm(member), then);
     }
   }
 

@@ -57,13 +57,13 @@ public final class TokenDiscovery implements AutoCloseable {
   ///
   /// @return the initial members, in the format of `--initial-cluster`
   public String find(DiscoveredMember self) {
-    int size = patiently("asking for the size of the cluster", keys::size);
+    int size = withRetries("asking for the size of the cluster", keys::size);
     LOG.atInfo().addKeyValue("at", where).addKeyValue("size", size).log("discovery: begins");
     List<DiscoveryBackend.Registered> registered =
-        patiently("listing the members", keys::list).members();
+        withRetries("listing the members", keys::list).members();
     if (place(registered, self.id()) < 0) {
-      requireRoom(registered.size(), size, registered);
-      patiently("registering", () -> keys.register(self.id(), self.value()));
+      requireNotFull(registered.size(), size, registered);
+      withRetries("registering", () -> keys.register(self.id(), self.value()));
     }
     return founders(self.id(), self.value(), size);
   }
@@ -71,7 +71,7 @@ public final class TokenDiscovery implements AutoCloseable {
   private String founders(String memberId, String self, int size) {
     int seen = -1;
     while (true) {
-      DiscoveryBackend.Listing listing = patiently("listing the members", keys::list);
+      DiscoveryBackend.Listing listing = withRetries("listing the members", keys::list);
       List<DiscoveryBackend.Registered> members = listing.members();
       int place = place(members, memberId);
       if (place < 0) {
@@ -87,7 +87,7 @@ public final class TokenDiscovery implements AutoCloseable {
                 + ", not as "
                 + self);
       }
-      requireRoom(place, size, members);
+      requireNotFull(place, size, members);
       if (members.size() >= size) {
         return joined(members.subList(0, size));
       }
@@ -95,7 +95,7 @@ public final class TokenDiscovery implements AutoCloseable {
         seen = members.size();
         LOG.info("discovery: {} of {} members have registered", seen, size);
       }
-      patiently("waiting for the other members", () -> keys.awaitChange(listing.index() + 1));
+      withRetries("waiting for the other members", () -> keys.awaitChange(listing.index() + 1));
     }
   }
 
@@ -108,7 +108,7 @@ public final class TokenDiscovery implements AutoCloseable {
     return -1;
   }
 
-  private void requireRoom(int before, int size, List<DiscoveryBackend.Registered> members) {
+  private void requireNotFull(int before, int size, List<DiscoveryBackend.Registered> members) {
     if (before >= size) {
       throw new FullClusterException(
           "discovery: cluster is full: %d members have registered at %s for a cluster of %d; add this one with 'member add' and start it with --initial-cluster-state=existing"
@@ -121,13 +121,13 @@ public final class TokenDiscovery implements AutoCloseable {
   ///
   /// @return the initial members, in the format of `--initial-cluster`
   public String observe() {
-    int size = patiently("asking for the size of the cluster", keys::size);
+    int size = withRetries("asking for the size of the cluster", keys::size);
     while (true) {
-      DiscoveryBackend.Listing listing = patiently("listing the members", keys::list);
+      DiscoveryBackend.Listing listing = withRetries("listing the members", keys::list);
       if (listing.members().size() >= size) {
         return joined(listing.members().subList(0, size));
       }
-      patiently("waiting for the members", () -> keys.awaitChange(listing.index() + 1));
+      withRetries("waiting for the members", () -> keys.awaitChange(listing.index() + 1));
     }
   }
 
@@ -154,7 +154,7 @@ public final class TokenDiscovery implements AutoCloseable {
   }
 
   /// Retries with backoff while the service is unreachable.
-  private <T> T patiently(String what, Question<T> question) {
+  private <T> T withRetries(String what, Question<T> question) {
     long deadline = System.nanoTime() + timeout.toNanos();
     Duration pause = FIRST_PAUSE;
     while (true) {

@@ -62,7 +62,7 @@ final class V3Registry implements DiscoveryBackend {
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-  private static final Set<Status.Code> HOPELESS =
+  private static final Set<Status.Code> PERMANENT_ERRORS =
       EnumSet.of(
           Status.Code.PERMISSION_DENIED,
           Status.Code.UNAUTHENTICATED,
@@ -189,13 +189,13 @@ final class V3Registry implements DiscoveryBackend {
     StreamObserver<WatchRequest> watch = ask(channel -> WatchGrpc.newStub(channel).watch(change));
     try {
       watch.onNext(watchFrom(index));
-      change.heard.get(WAIT.toMillis(), TimeUnit.MILLISECONDS);
+      change.firstResponse.get(WAIT.toMillis(), TimeUnit.MILLISECONDS);
       return true;
     } catch (TimeoutException _) {
       return false;
     } catch (ExecutionException e) {
       Status status = Status.fromThrowable(e.getCause());
-      requireCurable(status);
+      requireRetryable(status);
       turn();
       throw new IOException("the watch ended: " + status, e);
     } finally {
@@ -216,23 +216,23 @@ final class V3Registry implements DiscoveryBackend {
   /// Completes on the first change of the members, or when the watch ends and may have missed one.
   private static final class FirstChange implements StreamObserver<WatchResponse> {
 
-    private final CompletableFuture<WatchResponse> heard = new CompletableFuture<>();
+    private final CompletableFuture<WatchResponse> firstResponse = new CompletableFuture<>();
 
     @Override
     public void onNext(WatchResponse response) {
       if (response.getEventsCount() > 0 || response.getCanceled()) {
-        heard.complete(response);
+        firstResponse.complete(response);
       }
     }
 
     @Override
     public void onError(Throwable failure) {
-      heard.completeExceptionally(failure);
+      firstResponse.completeExceptionally(failure);
     }
 
     @Override
     public void onCompleted() {
-      heard.complete(WatchResponse.getDefaultInstance());
+      firstResponse.complete(WatchResponse.getDefaultInstance());
     }
   }
 
@@ -251,7 +251,7 @@ final class V3Registry implements DiscoveryBackend {
         return question.ask(authenticated(channel));
       } catch (StatusRuntimeException failed) {
         failures.add(place.endpoints().get(current) + ": " + failed.getStatus());
-        requireCurable(failed.getStatus());
+        requireRetryable(failed.getStatus());
         turn();
       }
     }
@@ -263,8 +263,8 @@ final class V3Registry implements DiscoveryBackend {
   }
 
   /// Fails on errors that a retry cannot fix.
-  private void requireCurable(Status status) {
-    if (HOPELESS.contains(status.getCode())) {
+  private void requireRetryable(Status status) {
+    if (PERMANENT_ERRORS.contains(status.getCode())) {
       throw configuration(
           "discovery: "
               + place.endpoints().get(current)

@@ -106,11 +106,11 @@ public final class ClientPorts implements ClientFront {
     Stream.of(config.listen().clientUrls(), config.listen().clientHttpUrls())
         .flatMap(List::stream)
         .distinct()
-        .forEach(ClientPorts::tellServing);
+        .forEach(ClientPorts::logServing);
   }
 
   /// Logs etcd's exact messages, because many tools wait for them.
-  private static void tellServing(Url url) {
+  private static void logServing(Url url) {
     LOG.info("ready to serve client requests");
     LOG.atInfo()
         .addKeyValue("address", url.address())

@@ -8,7 +8,7 @@ final class DebugPage {
 
   private DebugPage() {}
 
-  static HttpAnswer answer(LocalStatus.Standing standing) {
+  static HttpAnswer answer(LocalStatus.Summary summary) {
     Runtime runtime = Runtime.getRuntime();
     long used = runtime.totalMemory() - runtime.freeMemory();
     String memory =
@@ -17,21 +17,21 @@ final class DebugPage {
     String raft =
         "{\"id\":\"%x\",\"term\":%d,\"commit\":%d,\"applied\":%d,\"lead\":\"%x\",\"raftState\":\"%s\"}"
             .formatted(
-                standing.memberId(),
-                standing.term(),
-                standing.committedIndex(),
-                standing.appliedIndex(),
-                standing.leaderId(),
-                role(standing));
+                summary.memberId(),
+                summary.term(),
+                summary.committedIndex(),
+                summary.appliedIndex(),
+                summary.leaderId(),
+                role(summary));
     return HttpAnswer.ok(
         "application/json; charset=utf-8",
         "{\n\"memstats\": " + memory + ",\n\"raft.status\": " + raft + "\n}\n");
   }
 
-  private static String role(LocalStatus.Standing standing) {
-    if (standing.leaderId() == 0) {
+  private static String role(LocalStatus.Summary summary) {
+    if (summary.leaderId() == 0) {
       return "StateCandidate";
     }
-    return standing.leader() ? "StateLeader" : "StateFollower";
+    return summary.leader() ? "StateLeader" : "StateFollower";
   }
 }

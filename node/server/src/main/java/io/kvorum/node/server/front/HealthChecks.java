@@ -74,14 +74,14 @@ final class HealthChecks {
     return switch (check) {
       case DATA_CORRUPTION -> done(check, corruption());
       case NON_LEARNER ->
-          done(check, status.standing().learner() ? "not supported for learner" : "");
+          done(check, status.currentStatus().learner() ? "not supported for learner" : "");
       case SERIALIZABLE_READ -> read(check, false);
       case LINEARIZABLE_READ -> read(check, true);
     };
   }
 
   private String corruption() {
-    return status.standing().alarms().stream()
+    return status.currentStatus().alarms().stream()
             .anyMatch(alarm -> alarm.kind() == AlarmRaised.Kind.CORRUPT && !alarm.isItsOwn())
         ? "alarm activated: CORRUPT"
         : "";

@@ -22,16 +22,16 @@ final class HealthPage {
   CompletableFuture<HttpAnswer> answer(HttpCall call) {
     List<String> excluded = call.parameters("exclude");
     boolean serializable = call.parameter("serializable").equals("true");
-    LocalStatus.Standing standing = status.standing();
-    for (LocalStatus.AlarmRaised alarm : standing.alarms()) {
+    LocalStatus.Summary summary = status.currentStatus();
+    for (LocalStatus.AlarmRaised alarm : summary.alarms()) {
       if (!alarm.isItsOwn() && !excluded.contains(alarm.kind().name())) {
         return MemberPages.done(unhealthy("ALARM " + alarm.kind().name()));
       }
     }
-    if (!serializable && standing.leaderId() == 0) {
+    if (!serializable && summary.leaderId() == 0) {
       return MemberPages.done(unhealthy("RAFT NO LEADER"));
     }
-    if (!serializable && standing.learner()) {
+    if (!serializable && summary.learner()) {
       return MemberPages.done(unhealthy("RANGE ERROR:etcdserver: rpc not supported for learner"));
     }
     return status

@@ -130,7 +130,7 @@ final class MemberPages implements HttpPages {
     }
     return switch (call.path()) {
       case "/version" -> done(onlyGet(call, version()));
-      case "/debug/vars" -> done(onlyGet(call, DebugPage.answer(status.standing())));
+      case "/debug/vars" -> done(onlyGet(call, DebugPage.answer(status.currentStatus())));
       case LOG_LEVEL -> done(HttpAnswer.methodNotAllowed("PUT"));
       case String _ -> monitoring(call);
     };
@@ -160,7 +160,7 @@ final class MemberPages implements HttpPages {
 
   private HttpAnswer version() {
     String cluster =
-        status.standing().clusterVersion().map(MemberPages::withPatch).orElse("not_decided");
+        status.currentStatus().clusterVersion().map(MemberPages::withPatch).orElse("not_decided");
     return HttpAnswer.ok(
         HttpAnswer.JSON,
         "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%s\",\"storage\":\"%s\",\"kvorum\":\"%s\"}"

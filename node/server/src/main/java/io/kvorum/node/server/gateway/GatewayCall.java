@@ -74,13 +74,13 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   private boolean closed;
   private @Nullable ByteString response;
 
-  private Room room = Room.NONE;
+  private Reservation room = Reservation.NONE;
 
   /// The callback that identifies this call in the queue of [UploadMemory].
   private final Runnable granted;
 
   /// The state of the call's reservation for a large body.
-  private enum Room {
+  private enum Reservation {
     NONE,
     WAITING,
     TAKEN
@@ -107,7 +107,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     this.tracer = tracer;
     this.reply = reply;
     this.frames = new JsonFrames(limits.maxBodyBytes());
-    this.granted = () -> onLoop(this::roomGranted);
+    this.granted = () -> onLoop(this::memoryGranted);
     this.prototype = prototype(method.getMethodDescriptor());
     this.deadline = deadline(request.timeout());
     reply.bodyWithin(BODY_MILLIS);
@@ -116,7 +116,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
 
   private @Nullable ScheduledFuture<?> deadline(GrpcTimeout timeout) {
     return switch (timeout) {
-      case GrpcTimeout.Endless _ -> null;
+      case GrpcTimeout.Unlimited _ -> null;
       case GrpcTimeout.Limited(long nanos) ->
           reply.loop().schedule(() -> expire(TOO_LATE), Math.max(nanos, 0), TimeUnit.NANOSECONDS);
       case GrpcTimeout.Unreadable unreadable ->
@@ -170,7 +170,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
         if (isUnaryRequest()) {
           halfClose(handler);
         } else {
-          giveRoom();
+          releaseMemory();
         }
       }
     } catch (MalformedBodyException malformed) {
@@ -224,30 +224,30 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   }
 
   private void readMore() {
-    if (frames.length() < FREE_BYTES || room == Room.TAKEN) {
+    if (frames.length() < FREE_BYTES || room == Reservation.TAKEN) {
       reply.readMore();
-    } else if (room == Room.NONE) {
-      room = Room.WAITING;
+    } else if (room == Reservation.NONE) {
+      room = Reservation.WAITING;
       // The body timeout does not run while the call waits for memory.
       reply.bodyWithin(0);
       limits.room().take(limits.maxBodyBytes(), granted);
     }
   }
 
-  private void roomGranted() {
-    if (room == Room.WAITING) {
-      room = Room.TAKEN;
+  private void memoryGranted() {
+    if (room == Reservation.WAITING) {
+      room = Reservation.TAKEN;
       reply.bodyWithin(BODY_MILLIS);
       reply.readMore();
     }
   }
 
-  private void giveRoom() {
-    boolean left = room == Room.WAITING && limits.room().leave(granted);
-    if (room != Room.NONE && !left) {
+  private void releaseMemory() {
+    boolean left = room == Reservation.WAITING && limits.room().leave(granted);
+    if (room != Reservation.NONE && !left) {
       limits.room().give(limits.maxBodyBytes());
     }
-    room = Room.NONE;
+    room = Reservation.NONE;
   }
 
   /// Returns the handler's listener, starting the call if necessary.
@@ -306,7 +306,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     cancelled = true;
     cancelDeadline();
     tracer.streamClosed(status);
-    giveRoom();
+    releaseMemory();
     context.cancel(status.asRuntimeException());
     ServerCall.Listener<Q> handler = listener;
     if (handler != null) {
@@ -409,7 +409,7 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
     closed = true;
     cancelDeadline();
     tracer.streamClosed(status);
-    giveRoom();
+    releaseMemory();
     if (!status.isOk()) {
       answerFailure(status);
     } else if (response != null) {

@@ -10,7 +10,7 @@ sealed interface GrpcTimeout {
   /// A finite timeout. If negative, it has already expired.
   record Limited(long nanos) implements GrpcTimeout {}
 
-  record Endless() implements GrpcTimeout {}
+  record Unlimited() implements GrpcTimeout {}
 
   /// A malformed header.
   record Unreadable(String text) implements GrpcTimeout {
@@ -22,7 +22,7 @@ sealed interface GrpcTimeout {
   /// Parses the header. An empty or zero value means no timeout.
   static GrpcTimeout of(String text) {
     if (text.isEmpty()) {
-      return new Endless();
+      return new Unlimited();
     }
     TimeUnit unit = unit(text.charAt(text.length() - 1));
     if (unit == null) {
@@ -31,7 +31,7 @@ sealed interface GrpcTimeout {
     try {
       long nanos = unit.toNanos(Long.parseLong(text, 0, text.length() - 1, 10));
       boolean endless = nanos == 0 || nanos == Long.MAX_VALUE;
-      return endless ? new Endless() : new Limited(nanos);
+      return endless ? new Unlimited() : new Limited(nanos);
     } catch (NumberFormatException noNumber) {
       return new Unreadable(text);
     }

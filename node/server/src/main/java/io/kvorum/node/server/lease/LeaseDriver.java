@@ -39,7 +39,7 @@ public final class LeaseDriver {
 
   private void tick() {
     switch (lessor.tick(System.nanoTime())) {
-      case Lessor.Tick.Rest _ -> {}
+      case Lessor.Tick.Idle _ -> {}
       case Lessor.Tick.Unsure _ -> confirm();
       case Lessor.Tick.Due due -> propose(due);
     }
@@ -51,7 +51,7 @@ public final class LeaseDriver {
             new PendingCall() {
               @Override
               protected void answered(Answer answer) {
-                lessor.sure();
+                lessor.leadershipChecked();
               }
             }));
   }

@@ -25,7 +25,7 @@ public final class LeaseObserver implements StateObserver {
       switch (outcome) {
         case Outcome.LeaseGranted granted -> {
           counters.leasesGranted.increment();
-          counters.leaseLives.took(TimeUnit.SECONDS.toNanos(granted.lease().ttlSeconds()));
+          counters.leaseTtls.took(TimeUnit.SECONDS.toNanos(granted.lease().ttlSeconds()));
         }
         case Outcome.LeaseRevoked _ -> counters.leasesRevoked.increment();
         default -> {}

@@ -49,11 +49,11 @@ public final class LeaseRequests {
   /// Renews a lease for a client of this member. Returns the new TTL in seconds, or 0 if the lease
   /// does not exist.
   CompletableFuture<Long> renew(long id) {
-    return onLeader(() -> renewHere(id), leader -> leaderCalls.renew(leader, id));
+    return onLeader(() -> renewAsLeader(id), leader -> leaderCalls.renew(leader, id));
   }
 
   CompletableFuture<TimeToLive> timeToLive(long id) {
-    return onLeader(() -> timeToLiveHere(id), leader -> leaderCalls.timeToLive(leader, id));
+    return onLeader(() -> timeToLiveAsLeader(id), leader -> leaderCalls.timeToLive(leader, id));
   }
 
   /// Runs a call on the leader. Retries until the deadline, because the leader may be changing.
@@ -87,7 +87,7 @@ public final class LeaseRequests {
             boolean leaderless = backend.leader().memberId() == 0;
             result.completeExceptionally(
                 new CallFailedException(leaderless ? ApiError.NO_LEADER : ApiError.TIMED_OUT));
-          } else if (isLasting(CallFailedException.errorOf(failure))) {
+          } else if (isPermanent(CallFailedException.errorOf(failure))) {
             result.completeExceptionally(failure);
           } else {
             var _ =
@@ -102,7 +102,7 @@ public final class LeaseRequests {
   }
 
   /// Whether another attempt would end the same way.
-  private static boolean isLasting(ApiError error) {
+  private static boolean isPermanent(ApiError error) {
     return switch (error) {
       case STOPPED, NOT_PRIMARY_LESSOR, TOO_MANY_REQUESTS -> true;
       default -> false;
@@ -110,16 +110,16 @@ public final class LeaseRequests {
   }
 
   /// Renews a lease on this member as the leader.
-  public CompletableFuture<Long> renewHere(long id) {
+  public CompletableFuture<Long> renewAsLeader(long id) {
     return settle(id, lessor.renew(id, System.nanoTime(), raftStage.nanosSinceTick()));
   }
 
   private CompletableFuture<Long> settle(long id, Lessor.Renewed renewed) {
     return switch (renewed) {
-      case Lessor.Renewed.Running(long ttlSeconds, boolean isNoted, long term) -> {
+      case Lessor.Renewed.Running(long ttlSeconds, boolean isCheckpointed, long term) -> {
         backend.counters().leasesRenewed.increment();
-        yield isNoted
-            ? noteTakenBack(id, term).thenApply(_ -> ttlSeconds)
+        yield isCheckpointed
+            ? resetCheckpoint(id, term).thenApply(_ -> ttlSeconds)
             : CompletableFuture.completedFuture(ttlSeconds);
       }
       case Lessor.Renewed.Expiring(LeaseClock clock) -> {
@@ -136,7 +136,7 @@ public final class LeaseRequests {
 
   /// Resets the lease's checkpoint in the log to the full TTL. A failure is retryable. The proposal
   /// is valid only in this term, because a later leader may already be counting down.
-  private CompletableFuture<Boolean> noteTakenBack(long id, long term) {
+  private CompletableFuture<Boolean> resetCheckpoint(long id, long term) {
     var done = new CompletableFuture<Boolean>();
     var call =
         new PendingCall() {
@@ -158,7 +158,7 @@ public final class LeaseRequests {
     return done;
   }
 
-  public CompletableFuture<TimeToLive> timeToLiveHere(long id) {
+  public CompletableFuture<TimeToLive> timeToLiveAsLeader(long id) {
     if (!lessor.isLeading()) {
       return notLeader();
     }

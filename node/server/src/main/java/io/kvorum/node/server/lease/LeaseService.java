@@ -54,19 +54,19 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private final Backend backend;
   private final Admission admission;
   private final Lessor lessor;
-  private final LeaseRequests desk;
+  private final LeaseRequests leaseRequests;
   private final OpenStreams streams;
 
   public LeaseService(
       Backend backend,
       Admission admission,
       Lessor lessor,
-      LeaseRequests desk,
+      LeaseRequests leaseRequests,
       OpenStreams streams) {
     this.backend = backend;
     this.admission = admission;
     this.lessor = lessor;
-    this.desk = desk;
+    this.leaseRequests = leaseRequests;
     this.streams = streams;
   }
 
@@ -127,14 +127,15 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   public void leaseTimeToLive(
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> client) {
     ClientIdentity caller = ClientIdentity.Credentials.current().caller();
-    ApiError refusal = caller.refusal(backend.accounts(), Access::anybody);
+    ApiError refusal = caller.refusal(backend.accounts(), Access::anyUser);
     if (refusal != null) {
       client.onError(refusal.exception());
       return;
     }
     var read = new TimeToLiveRead(request, client);
     var _ =
-        desk.timeToLive(request.getID())
+        leaseRequests
+            .timeToLive(request.getID())
             .whenCompleteAsync(
                 (found, failure) -> {
                   if (failure != null) {
@@ -249,7 +250,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     if (access.root() == null) {
       return null;
     }
-    AuthRefusal reason = access.anybody();
+    AuthRefusal reason = access.anyUser();
     for (Lease lease : reason == null ? view.leases() : List.<Lease>of()) {
       reason = reason == null ? access.readAll(lease.id(), view::allAttached) : reason;
     }
@@ -305,7 +306,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         return;
       }
       ResponseHeader header = ResponseHeaders.now(backend);
-      var renewal = desk.renew(request.getID());
+      var renewal = leaseRequests.renew(request.getID());
       if (renewal.isDone() && !renewal.isCompletedExceptionally()) {
         answer(request, header, renewal.join());
         return;

@@ -59,7 +59,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
     }
     contest.awaitTurn(key, place.getRev());
     if (entered.getSucceeded() && Context.current().isCancelled()) {
-      store.leave(WaitQueue.leaving(key, place.getRev()));
+      store.submitAndForget(WaitQueue.leaving(key, place.getRev()));
     }
     return CampaignResponse.newBuilder().setHeader(entered.getHeader()).setLeader(place).build();
   }

@@ -27,7 +27,7 @@ final class LeaderObserver {
     while (true) {
       RangeResponse first = store.range(contest.first());
       if (first.getKvsCount() > 0) {
-        follow(told(first.getKvs(0), first.getHeader()));
+        follow(leaderResponse(first.getKvs(0), first.getHeader()));
       } else {
         Optional<LeaderResponse> leader = awaitLeader(first.getHeader().getRevision());
         if (leader.isPresent()) {
@@ -47,7 +47,8 @@ final class LeaderObserver {
           if (event.getType() == Event.EventType.PUT) {
             long at = event.getKv().getModRevision();
             return Optional.of(
-                told(event.getKv(), response.getHeader().toBuilder().setRevision(at).build()));
+                leaderResponse(
+                    event.getKv(), response.getHeader().toBuilder().setRevision(at).build()));
           }
         }
       }
@@ -67,13 +68,13 @@ final class LeaderObserver {
           if (event.getType() == Event.EventType.DELETE) {
             return;
           }
-          client.send(told(event.getKv(), response.getHeader()));
+          client.send(leaderResponse(event.getKv(), response.getHeader()));
         }
       }
     }
   }
 
-  private static LeaderResponse told(KeyValue leader, ResponseHeader header) {
+  private static LeaderResponse leaderResponse(KeyValue leader, ResponseHeader header) {
     return LeaderResponse.newBuilder().setHeader(header).setKv(leader).build();
   }
 }

@@ -70,7 +70,7 @@ final class LocalKvClient {
   }
 
   /// Submits a change without waiting. If it fails, the lease's expiry cleans up.
-  void leave(TxnRequest request) {
+  void submitAndForget(TxnRequest request) {
     if (!home.isShuttingDown()) {
       StreamObserver<TxnResponse> nobody = new Answered<>(new CompletableFuture<>());
       home.execute(context.wrap(() -> parts.keys().txn(request, nobody)));

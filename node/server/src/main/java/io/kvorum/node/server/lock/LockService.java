@@ -52,7 +52,7 @@ final class LockService extends LockGrpc.LockImplBase {
       return response(own.getHeader(), key);
     }
     if (entered.getSucceeded() && Context.current().isCancelled()) {
-      store.leave(WaitQueue.leaving(key, created));
+      store.submitAndForget(WaitQueue.leaving(key, created));
     }
     return response(entered.getHeader(), key);
   }

@@ -22,7 +22,7 @@ import io.kvorum.node.server.watch.LocalWatch;
 /// lease. The oldest key is the owner.
 final class WaitQueue {
   /// The byte after `/`, which ends the prefix range.
-  private static final char BEHIND_SLASH = '/' + 1;
+  private static final char AFTER_SLASH = '/' + 1;
 
   private final LocalKvClient store;
   private final ByteString prefix;
@@ -31,7 +31,7 @@ final class WaitQueue {
   WaitQueue(LocalKvClient store, ByteString name) {
     this.store = store;
     this.prefix = name.concat(ByteString.copyFromUtf8("/"));
-    this.prefixEnd = name.concat(ByteString.copyFromUtf8(String.valueOf(BEHIND_SLASH)));
+    this.prefixEnd = name.concat(ByteString.copyFromUtf8(String.valueOf(AFTER_SLASH)));
   }
 
   ByteString prefix() {
@@ -114,7 +114,7 @@ final class WaitQueue {
       done = true;
     } finally {
       if (!done) {
-        store.leave(leaving(key, createRevision));
+        store.submitAndForget(leaving(key, createRevision));
       }
     }
   }

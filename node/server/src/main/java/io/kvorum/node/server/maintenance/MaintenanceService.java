@@ -137,25 +137,25 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   /// Answered without a quorum.
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> client) {
-    LocalStatus.Standing standing = backend.standing();
+    LocalStatus.Summary summary = backend.currentStatus();
     var response =
         StatusResponse.newBuilder()
-            .setHeader(ResponseHeaders.of(backend, standing.revision()))
+            .setHeader(ResponseHeaders.of(backend, summary.revision()))
             .setVersion(apiVersion)
-            .setDbSize(standing.storeBytes())
-            .setDbSizeInUse(standing.storeBytesInUse())
-            .setDbSizeQuota(standing.quotaBytes())
-            .setLeader(standing.leaderId())
-            .setRaftTerm(standing.term())
-            .setRaftIndex(standing.committedIndex())
-            .setRaftAppliedIndex(standing.appliedIndex())
-            .setIsLearner(standing.learner())
-            .setStorageVersion(standing.clusterVersion().map(version -> version + ".0").orElse(""))
+            .setDbSize(summary.storeBytes())
+            .setDbSizeInUse(summary.storeBytesInUse())
+            .setDbSizeQuota(summary.quotaBytes())
+            .setLeader(summary.leaderId())
+            .setRaftTerm(summary.term())
+            .setRaftIndex(summary.committedIndex())
+            .setRaftAppliedIndex(summary.appliedIndex())
+            .setIsLearner(summary.learner())
+            .setStorageVersion(summary.clusterVersion().map(version -> version + ".0").orElse(""))
             .setDowngradeInfo(downgradeInfo());
-    if (standing.leaderId() == 0) {
+    if (summary.leaderId() == 0) {
       response.addErrors(ApiError.NO_LEADER.text());
     }
-    for (LocalStatus.AlarmRaised alarm : standing.alarms()) {
+    for (LocalStatus.AlarmRaised alarm : summary.alarms()) {
       response.addErrors(
           "memberID:%s alarm:%s "
               .formatted(Long.toUnsignedString(alarm.memberId()), alarm.kind().name()));

@@ -47,7 +47,7 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   private final MemberId self;
   private final MemberCounters counters = new MemberCounters();
   private final PageCounts pageCounts = new PageCounts();
-  private final ResponseMemory answerMemory = ResponseMemory.ofHeap();
+  private final ResponseMemory responseMemory = ResponseMemory.ofHeap();
 
   private final StateWaiters featureLevels;
 
@@ -168,8 +168,8 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   }
 
   @Override
-  public ResponseMemory answerMemory() {
-    return answerMemory;
+  public ResponseMemory responseMemory() {
+    return responseMemory;
   }
 
   @Override
@@ -237,9 +237,9 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   }
 
   @Override
-  public Standing standing() {
+  public Summary currentStatus() {
     try (ReadView view = retainView()) {
-      return new Standing(
+      return new Summary(
           clusterId(),
           memberId(),
           leader.memberId(),

@@ -149,7 +149,7 @@ final class MemberParts {
     raftStage = new RaftStage(port.loops().next(), timing.tickMillis(), failed);
     long heapBytes = Runtime.getRuntime().maxMemory();
     stateHolder =
-        new StateHolder(config.folders().state(), StoreSettings.beside(heapBytes), failed::accept);
+        new StateHolder(config.folders().state(), StoreSettings.forHeap(heapBytes), failed::accept);
     recovered = recover(config, stateHolder);
     views = new LatestView(stateHolder.current().kv().view());
     slowReaders = slowReaders();
@@ -259,7 +259,7 @@ final class MemberParts {
             stateHolder,
             raftStage,
             this::appliedIndex,
-            HeapGrowth.ofProcess(backend.answerMemory()::taken),
+            HeapGrowth.ofProcess(backend.responseMemory()::taken),
             failed);
     admission = new Admission(backend, ids, config.limits().maxRequestBytes());
   }

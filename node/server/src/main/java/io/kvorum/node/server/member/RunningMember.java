@@ -31,7 +31,7 @@ public final class RunningMember implements Member {
 
   /// A member that cannot reach a quorum at start still opens its ports after this time, for
   /// serializable reads and status.
-  private static final long OPEN_ANYWAY_MILLIS = 5_000;
+  private static final long OPEN_WITHOUT_QUORUM_MILLIS = 5_000;
 
   /// How often expired tokens are dropped.
   private static final long SWEEP_MILLIS = 1_000;
@@ -151,8 +151,8 @@ public final class RunningMember implements Member {
     var _ = loop.scheduleWithFixedDelay(watch::look, tickMillis, tickMillis, TimeUnit.MILLISECONDS);
     AutoCompactor.start(config.limits().retention(), parts.backend, loop);
     parts.comparison.start();
-    if (config.founding() instanceof Founding.Resume && !parts.comparison.comesFirst()) {
-      var _ = loop.schedule(this::openFront, OPEN_ANYWAY_MILLIS, TimeUnit.MILLISECONDS);
+    if (config.founding() instanceof Founding.Resume && !parts.comparison.runsBeforeServing()) {
+      var _ = loop.schedule(this::openFront, OPEN_WITHOUT_QUORUM_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -192,7 +192,7 @@ public final class RunningMember implements Member {
       boolean leads = leadership.role() == RoleName.LEADER;
       parts.network.follow(leadership.leader());
       if (!leadership.leader().equals(leader)) {
-        tell(leadership.leader(), leadership.term());
+        logLeaderChange(leadership.leader(), leadership.term());
         leader = leadership.leader();
       }
       if (leads && leading != leadership.term()) {
@@ -206,7 +206,7 @@ public final class RunningMember implements Member {
     }
 
     /// Logs etcd's exact messages, which people search for.
-    private void tell(MemberId next, long term) {
+    private void logLeaderChange(MemberId next, long term) {
       if (next.isNone()) {
         LOG.info("raft.node: {} lost leader {} at term {}", self, leader, term);
       } else if (leader.isNone()) {

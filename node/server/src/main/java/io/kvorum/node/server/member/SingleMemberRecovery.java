@@ -59,7 +59,7 @@ final class SingleMemberRecovery {
     long term = before.term() + 1;
     List<Entry> departures =
         ForceNewCluster.of(
-            self, cluster, changesBehind(applied), new LogPosition(term, log.lastIndex()));
+            self, cluster, changesAfter(applied), new LogPosition(term, log.lastIndex()));
     if (departures.isEmpty()) {
       return before;
     }
@@ -79,7 +79,7 @@ final class SingleMemberRecovery {
         && known.view().clusterId() == config.identity().clusterId();
   }
 
-  private List<Entry> changesBehind(long applied) {
+  private List<Entry> changesAfter(long applied) {
     var changes = new ArrayList<Entry>();
     long next = applied + 1;
     while (next <= log.lastIndex()) {

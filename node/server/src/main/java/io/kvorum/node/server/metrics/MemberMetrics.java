@@ -10,7 +10,7 @@ import io.kvorum.node.runtime.metrics.MetricsText;
 import io.kvorum.node.runtime.metrics.ProcessMetrics;
 import io.kvorum.node.server.status.DurationHistogram;
 import io.kvorum.node.server.status.LocalStatus;
-import io.kvorum.node.server.status.LocalStatus.Standing;
+import io.kvorum.node.server.status.LocalStatus.Summary;
 import io.kvorum.node.server.status.MemberCounters;
 import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
 import io.prometheus.metrics.core.metrics.Counter;
@@ -83,7 +83,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
             .labelNames("type", "name", "status")
             .register(registry);
     registerVersions();
-    registerStanding();
+    registerStatusGauges();
     registerTotals();
     registerFeatures(comparisons);
     registerVolume(dataDirectory.toFile());
@@ -149,27 +149,27 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         .name("kvorum_feature_level")
         .help(
             "Feature level of the cluster. Versions that support only lower levels cannot join it.")
-        .callback(callback -> withStanding(s -> callback.call(s.featureLevel())))
+        .callback(callback -> withStatus(s -> callback.call(s.featureLevel())))
         .register(registry);
     GaugeWithCallback.builder()
         .name("etcd_server_id")
         .help("Id of this member.")
         .labelNames("server_id")
-        .callback(callback -> withStanding(s -> callback.call(1, Long.toHexString(s.memberId()))))
+        .callback(callback -> withStatus(s -> callback.call(1, Long.toHexString(s.memberId()))))
         .register(registry);
     GaugeWithCallback.builder()
         .name("etcd_cluster_version")
         .help("Version the members have agreed on.")
         .labelNames("cluster_version")
         .callback(callback ->
-            withStanding(s -> s.clusterVersion().ifPresent(v -> callback.call(1, majorMinor(v)))))
+            withStatus(s -> s.clusterVersion().ifPresent(v -> callback.call(1, majorMinor(v)))))
         .register(registry);
     GaugeWithCallback.builder()
         .name("etcd_debugging_server_alarms")
         .help("Alarms raised, by member.")
         .labelNames("server_id", "alarm_type")
         .callback(callback ->
-            withStanding(s ->
+            withStatus(s ->
                 s.alarms()
                     .forEach(alarm ->
                         callback.call(1, Long.toHexString(alarm.memberId()), alarm.kind().name()))))
@@ -209,45 +209,46 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         .register(registry);
   }
 
-  private void registerStanding() {
-    standing(
+  private void registerStatusGauges() {
+    statusGauge(
         "etcd_server_has_leader", "Whether a leader is known.", s -> s.leaderId() != 0 ? 1 : 0);
-    standing(
+    statusGauge(
         "etcd_server_is_leader", "Whether this member is the leader.", s -> s.leader() ? 1 : 0);
-    standing(
+    statusGauge(
         "etcd_server_is_learner", "Whether this member is a learner.", s -> s.learner() ? 1 : 0);
-    standing(
+    statusGauge(
         "etcd_server_proposals_pending",
         "Requests waiting to be applied.",
-        Standing::pendingProposals);
-    standing(
+        Summary::pendingProposals);
+    statusGauge(
         "etcd_server_quota_backend_bytes",
         "Store size at which an alarm is raised.",
-        Standing::quotaBytes);
-    standing("etcd_mvcc_db_total_size_in_bytes", "Size of the store.", Standing::storeBytes);
-    standing(
+        Summary::quotaBytes);
+    statusGauge("etcd_mvcc_db_total_size_in_bytes", "Size of the store.", Summary::storeBytes);
+    statusGauge(
         "etcd_mvcc_db_total_size_in_use_in_bytes",
         "Size of the store that is in use.",
-        Standing::storeBytesInUse);
-    standing("etcd_debugging_mvcc_current_revision", "Revision of the store.", Standing::revision);
-    standing(
+        Summary::storeBytesInUse);
+    statusGauge(
+        "etcd_debugging_mvcc_current_revision", "Revision of the store.", Summary::revision);
+    statusGauge(
         "etcd_debugging_mvcc_compact_revision",
         "Revision of the last compaction.",
-        Standing::compactRevision);
-    standing("etcd_debugging_mvcc_keys_total", "Keys in the store.", Standing::keys);
-    standing("kvorum_raft_term", "Term of the member.", Standing::term);
-    standing(
+        Summary::compactRevision);
+    statusGauge("etcd_debugging_mvcc_keys_total", "Keys in the store.", Summary::keys);
+    statusGauge("kvorum_raft_term", "Term of the member.", Summary::term);
+    statusGauge(
         "kvorum_raft_committed_index",
         "Index of the last committed entry.",
-        Standing::committedIndex);
-    standing("kvorum_raft_applied_index", "Last entry applied.", Standing::appliedIndex);
+        Summary::committedIndex);
+    statusGauge("kvorum_raft_applied_index", "Last entry applied.", Summary::appliedIndex);
   }
 
   private void registerTotals() {
     // etcd reports these two as gauges, but dashboards still take their rate.
-    standing(
-        "etcd_server_proposals_committed_total", "Proposals committed.", Standing::committedIndex);
-    standing("etcd_server_proposals_applied_total", "Proposals applied.", Standing::appliedIndex);
+    statusGauge(
+        "etcd_server_proposals_committed_total", "Proposals committed.", Summary::committedIndex);
+    statusGauge("etcd_server_proposals_applied_total", "Proposals applied.", Summary::appliedIndex);
     total("etcd_server_proposals_failed_total", "Proposals that failed.", c -> c.proposalsFailed);
     total("etcd_server_leader_changes_seen_total", "Changes of leader seen.", c -> c.leaderChanges);
     total(
@@ -279,7 +280,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         "Watchers that are behind the current revision.",
         c -> c.slowWatchers);
     total("etcd_debugging_mvcc_events_total", "Events sent to watchers.", c -> c.events);
-    standing("etcd_debugging_auth_revision", "The auth revision.", Standing::authRevision);
+    statusGauge("etcd_debugging_auth_revision", "The auth revision.", Summary::authRevision);
     GaugeWithCallback.builder()
         .name("etcd_disk_wal_write_bytes_total")
         .help("Bytes written to the log.")
@@ -317,7 +318,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         "etcd_mvcc_hash_rev_duration_seconds",
         "Duration of hashing the keys up to a revision.",
         c -> c.hashesByRevision);
-    timings("etcd_debugging_lease_ttl_total", "TTLs of granted leases.", c -> c.leaseLives);
+    timings("etcd_debugging_lease_ttl_total", "TTLs of granted leases.", c -> c.leaseTtls);
   }
 
   private void info(String name, String help, String label, String value) {
@@ -344,11 +345,11 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         .register(registry);
   }
 
-  private void standing(String name, String help, ToDoubleFunction<Standing> value) {
+  private void statusGauge(String name, String help, ToDoubleFunction<Summary> value) {
     GaugeWithCallback.builder()
         .name(name)
         .help(help)
-        .callback(callback -> withStanding(s -> callback.call(value.applyAsDouble(s))))
+        .callback(callback -> withStatus(s -> callback.call(value.applyAsDouble(s))))
         .register(registry);
   }
 
@@ -404,9 +405,9 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
     };
   }
 
-  private void withStanding(java.util.function.Consumer<Standing> use) {
+  private void withStatus(java.util.function.Consumer<Summary> use) {
     if (source.get() instanceof Source.Running(LocalStatus status)) {
-      use.accept(status.standing());
+      use.accept(status.currentStatus());
     }
   }
 

@@ -133,7 +133,7 @@ final class PeerMetrics {
     source
         .get()
         .ifPresent(member -> {
-          String own = Long.toHexString(member.standing().memberId());
+          String own = Long.toHexString(member.currentStatus().memberId());
           for (Map.Entry<Long, PeerCounters> peer : member.counters().peers.entrySet()) {
             use.of(own, Long.toHexString(peer.getKey()), peer.getValue());
           }

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 /// valid certificate.
 final class PeerInterceptor implements ServerInterceptor {
   /// The same text as in etcd.
-  static final Status STRANGER = Status.NOT_FOUND.withDescription("error sender not found");
+  static final Status UNKNOWN_SENDER = Status.NOT_FOUND.withDescription("error sender not found");
 
   static final Context.Key<Sender> SENDER = Context.key("peer");
 
@@ -77,7 +77,7 @@ final class PeerInterceptor implements ServerInterceptor {
           "rejected a peer request from "
               + caller(sender, call)
               + ": the cluster has no such member");
-      return refused(call, STRANGER, new Metadata());
+      return refused(call, UNKNOWN_SENDER, new Metadata());
     }
     return Contexts.interceptCall(
         Context.current().withValue(SENDER, sender), new Named<>(call, sender), headers, next);

@@ -34,11 +34,11 @@ final class PeerLink {
   private final PeerStream bulk;
   private List<URI> urls;
   private long openedNanos;
-  private long heardNanos;
+  private long lastReceivedNanos;
   private boolean announced;
 
   /// The connection failure that was logged last.
-  private String toldFailure = "";
+  private String loggedFailure = "";
 
   /// The round and send time of the last heartbeat. The time is 0 once it is answered.
   private long askedRound;
@@ -57,7 +57,7 @@ final class PeerLink {
     void unreachable(MemberId peer);
 
     /// The peer reports that this member was removed.
-    void removedSays(MemberId peer);
+    void removalReportedBy(MemberId peer);
 
     void sent(MemberId peer, long bytes);
 
@@ -88,9 +88,9 @@ final class PeerLink {
   }
 
   /// Reconnects without backoff. The peer has called this member, so it is reachable.
-  void hurry() {
-    control.hurry();
-    bulk.hurry();
+  void reconnectNow() {
+    control.reconnectNow();
+    bulk.reconnectNow();
   }
 
   List<URI> urls() {
@@ -126,8 +126,8 @@ final class PeerLink {
   }
 
   /// Records that the peer sent something on one of its own streams.
-  void heard(long nowNanos) {
-    heardNanos = nowNanos;
+  void recordReceived(long nowNanos) {
+    lastReceivedNanos = nowNanos;
   }
 
   /// Records that a heartbeat was sent.
@@ -151,7 +151,7 @@ final class PeerLink {
     control.sendSign();
     if (announced
         && nowNanos - openedNanos > SILENCE_NANOS
-        && nowNanos - heardNanos > SILENCE_NANOS) {
+        && nowNanos - lastReceivedNanos > SILENCE_NANOS) {
       LOG.warn("no message from member {} for 5 seconds", peer);
       control.restart("silence");
       bulk.restart("silence");
@@ -167,12 +167,12 @@ final class PeerLink {
     }
   }
 
-  private void tellOnce(Status status) {
+  private void logOnce(Status status) {
     String failure =
         String.valueOf(
             status.getCause() == null ? status.getDescription() : status.getCause().getMessage());
-    if (!failure.equals(toldFailure)) {
-      toldFailure = failure;
+    if (!failure.equals(loggedFailure)) {
+      loggedFailure = failure;
       failures.warn("cannot reach member " + peer + ": " + failure);
     }
   }
@@ -180,11 +180,11 @@ final class PeerLink {
   /// Handles the events of one stream. The peer counts as connected only while both are open,
   /// because messages on a closed stream are lost.
   private final class LaneOwner implements PeerStream.Owner {
-    private final boolean tellsRefusals;
+    private final boolean logsFailures;
 
-    /// @param tellsRefusals whether to log failures; both streams see the same ones, so one logs
-    LaneOwner(boolean tellsRefusals) {
-      this.tellsRefusals = tellsRefusals;
+    /// @param logsFailures whether to log failures; both streams see the same ones, so one logs
+    LaneOwner(boolean logsFailures) {
+      this.logsFailures = logsFailures;
     }
 
     @Override
@@ -192,7 +192,7 @@ final class PeerLink {
       if (!announced && control.isOpen() && bulk.isOpen()) {
         openedNanos = System.nanoTime();
         announced = true;
-        toldFailure = "";
+        loggedFailure = "";
         LOG.info("connected to member {}", peer);
         owner.connected(peer, control.keepsTerms() && bulk.keepsTerms());
       }
@@ -201,12 +201,12 @@ final class PeerLink {
     @Override
     public void broke(boolean wasOpen, Status status, @Nullable Refusal refusal) {
       if (refusal == Refusal.REMOVED) {
-        owner.removedSays(peer);
-      } else if (refusal != null && tellsRefusals) {
+        owner.removalReportedBy(peer);
+      } else if (refusal != null && logsFailures) {
         refusals.warn(
             "member " + peer + " rejected this member's connection: " + status.getDescription());
-      } else if (tellsRefusals && !wasOpen) {
-        tellOnce(status);
+      } else if (logsFailures && !wasOpen) {
+        logOnce(status);
       }
       if (announced) {
         LOG.warn("lost the connection to member {}: {}", peer, status.getDescription());

@@ -99,7 +99,7 @@ public final class PeerNetwork {
   public void follow(MemberId leader) {
     transport.follow(leader);
     if (service != null) {
-      service.endStrangers();
+      service.closeUnadmittedStreams();
     }
     leaderClient.follow(leader);
   }

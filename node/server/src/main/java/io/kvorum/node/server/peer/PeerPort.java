@@ -85,7 +85,7 @@ public final class PeerPort implements AutoCloseable {
   }
 
   /// Starts telling callers that this member has no data and is bootstrapping this cluster.
-  public void tellFounding(long clusterId) {
+  public void announceBootstrap(long clusterId) {
     serve(
         ServerInterceptors.intercept(
             new PeerGrpc.PeerImplBase() {}, new BootstrapInterceptor(clusterId)));

@@ -78,7 +78,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     Sender sender = PeerInterceptor.SENDER.get();
     var stream = new Inbound(sender, (ServerCallStreamObserver<Welcome>) client);
     inbound.computeIfAbsent(sender.from(), _ -> new LinkedHashSet<>()).add(stream);
-    transport.greeted(sender);
+    transport.onStreamOpened(sender);
     client.onNext(Welcome.newBuilder().setKeepsTerms(true).build());
     return stream;
   }
@@ -96,10 +96,10 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   }
 
   /// Ends the streams of peers that are no longer admitted.
-  void endStrangers() {
+  void closeUnadmittedStreams() {
     for (MemberId member : List.copyOf(inbound.keySet())) {
       if (!transport.admits(member)) {
-        end(member, PeerInterceptor.STRANGER, new Metadata());
+        end(member, PeerInterceptor.UNKNOWN_SENDER, new Metadata());
       }
     }
   }
@@ -123,7 +123,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
 
     @Override
     public void onNext(Parcel parcel) {
-      transport.heard(sender.from(), parcel.getSerializedSize());
+      transport.recordReceived(sender.from(), parcel.getSerializedSize());
       if (refused || parcel.getLettersCount() == 0) {
         return;
       }
@@ -182,14 +182,14 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   @Override
   public void renewLease(RenewLeaseRequest request, StreamObserver<RenewLeaseReply> client) {
     finish(
-        leases.renewHere(request.getId()),
+        leases.renewAsLeader(request.getId()),
         client,
         seconds -> RenewLeaseReply.newBuilder().setTtl(seconds).build());
   }
 
   @Override
   public void timeToLive(TimeToLiveRequest request, StreamObserver<TimeToLiveReply> client) {
-    finish(leases.timeToLiveHere(request.getId()), client, PeerService::reply);
+    finish(leases.timeToLiveAsLeader(request.getId()), client, PeerService::reply);
   }
 
   private static TimeToLiveReply reply(TimeToLive found) {

@@ -51,7 +51,7 @@ final class PeerStream {
   private long pauseMillis = FIRST_PAUSE_MILLIS;
   private long timeoutMillis = FIRST_TIMEOUT_MILLIS;
   private long queuedBytes;
-  private boolean hurried;
+  private boolean skipBackoff;
   private boolean closed;
 
   /// The limits of the queue, and the bytes that a connection buffers before it is not ready.
@@ -95,9 +95,9 @@ final class PeerStream {
 
   /// Reconnects without backoff, because the peer has called, perhaps from a new address. An
   /// attempt that may hang at the old address is aborted, but only once: slow machines need time.
-  void hurry() {
-    if (!isOpen() && !hurried && timeoutMillis > FIRST_TIMEOUT_MILLIS) {
-      hurried = true;
+  void reconnectNow() {
+    if (!isOpen() && !skipBackoff && timeoutMillis > FIRST_TIMEOUT_MILLIS) {
+      skipBackoff = true;
       timeoutMillis = FIRST_TIMEOUT_MILLIS;
       discardChannel();
     }
@@ -259,7 +259,7 @@ final class PeerStream {
     public void onMessage(Welcome message) {
       if (welcome == null && attempt == this) {
         welcome = message;
-        hurried = false;
+        skipBackoff = false;
         pauseMillis = FIRST_PAUSE_MILLIS;
         timeoutMillis = FIRST_TIMEOUT_MILLIS;
         owner.opened();

@@ -25,7 +25,7 @@ public final class PeerTransport implements PeerSender {
   private static final long SIGN_INTERVAL_MILLIS = 1_000;
 
   /// The limit of unknown peers: a whole cluster may have joined while this member was away.
-  private static final int MAX_STRANGERS = 7;
+  private static final int MAX_UNKNOWN_PEERS = 7;
 
   private final Self self;
   private final RaftStage raftStage;
@@ -39,7 +39,7 @@ public final class PeerTransport implements PeerSender {
   private Set<MemberId> members = Set.of();
 
   /// Peers that have a link but are not known members.
-  private final TreeSet<MemberId> strangers = new TreeSet<>();
+  private final TreeSet<MemberId> unknownPeers = new TreeSet<>();
 
   private MemberId leader = MemberId.NONE;
   private boolean closed;
@@ -86,7 +86,7 @@ public final class PeerTransport implements PeerSender {
       return;
     }
     members = cluster.members().keySet();
-    strangers.removeAll(members);
+    unknownPeers.removeAll(members);
     for (MemberRecord member : cluster.members().values()) {
       if (!member.id().equals(self.id())) {
         link(member.id(), member.peerUrls());
@@ -96,7 +96,7 @@ public final class PeerTransport implements PeerSender {
   }
 
   private void unlink(MemberId peer) {
-    strangers.remove(peer);
+    unknownPeers.remove(peer);
     PeerLink link = links.remove(peer);
     if (link != null) {
       link.close();
@@ -110,14 +110,14 @@ public final class PeerTransport implements PeerSender {
   boolean admits(MemberId peer) {
     return members.contains(peer)
         || links.containsKey(peer)
-        || (leader.isNone() && strangers.size() < MAX_STRANGERS && !peer.equals(self.id()));
+        || (leader.isNone() && unknownPeers.size() < MAX_UNKNOWN_PEERS && !peer.equals(self.id()));
   }
 
   /// Drops unknown peers, except the leader, once there is a leader.
   void follow(MemberId newLeader) {
     leader = newLeader;
     if (!leader.isNone()) {
-      List.copyOf(strangers).stream().filter(peer -> !peer.equals(leader)).forEach(this::unlink);
+      List.copyOf(unknownPeers).stream().filter(peer -> !peer.equals(leader)).forEach(this::unlink);
     }
   }
 
@@ -145,24 +145,24 @@ public final class PeerTransport implements PeerSender {
   }
 
   /// Handles a stream opened by an admitted peer. If the link to it is down, it reconnects now.
-  void greeted(Sender sender) {
+  void onStreamOpened(Sender sender) {
     PeerLink known = links.get(sender.from());
     if (known == null) {
       if (!members.contains(sender.from())) {
-        strangers.add(sender.from());
+        unknownPeers.add(sender.from());
       }
       link(sender.from(), sender.urls());
     } else {
-      known.hurry();
+      known.reconnectNow();
     }
-    heard(sender.from(), 0);
+    recordReceived(sender.from(), 0);
   }
 
-  void heard(MemberId peer, long bytes) {
+  void recordReceived(MemberId peer, long bytes) {
     counters.peer(peer.value()).bytesReceived.add(bytes);
     PeerLink link = links.get(peer);
     if (link != null) {
-      link.heard(System.nanoTime());
+      link.recordReceived(System.nanoTime());
     }
   }
 
@@ -237,7 +237,7 @@ public final class PeerTransport implements PeerSender {
     }
 
     @Override
-    public void removedSays(MemberId peer) {
+    public void removalReportedBy(MemberId peer) {
       onRemoved.run();
     }
 

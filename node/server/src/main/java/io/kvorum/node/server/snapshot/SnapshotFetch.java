@@ -46,7 +46,7 @@ public final class SnapshotFetch {
 
   /// After this many consecutive attempts without progress, the leader is notified and offers
   /// again.
-  private static final int MAX_FRUITLESS_ATTEMPTS = 5;
+  private static final int MAX_ATTEMPTS_WITHOUT_PROGRESS = 5;
 
   private static final long RETRY_MILLIS = 300;
   private static final long OPEN_SECONDS = 60;
@@ -192,7 +192,7 @@ public final class SnapshotFetch {
           LOG.info("fetching {} failed: {}", file.getName(), broken.getStatus());
         }
         fruitless = channel.size() > before ? 0 : fruitless + 1;
-        if (fruitless > MAX_FRUITLESS_ATTEMPTS || closing) {
+        if (fruitless > MAX_ATTEMPTS_WITHOUT_PROGRESS || closing) {
           throw new IOException("fetching %s makes no progress".formatted(file.getName()));
         }
         if (channel.size() < file.getSize()) {

@@ -64,7 +64,7 @@ public final class SnapshotSender implements SnapshotCalls {
   private static final class Session {
     final MemberId reader;
     final Path checkpoint;
-    volatile long lastHeardNanos = System.nanoTime();
+    volatile long lastActivityNanos = System.nanoTime();
 
     Session(MemberId reader, Path checkpoint) {
       this.reader = reader;
@@ -72,7 +72,7 @@ public final class SnapshotSender implements SnapshotCalls {
     }
 
     boolean isIdle() {
-      return System.nanoTime() - lastHeardNanos > IDLE_NANOS;
+      return System.nanoTime() - lastActivityNanos > IDLE_NANOS;
     }
   }
 
@@ -183,7 +183,7 @@ public final class SnapshotSender implements SnapshotCalls {
             throw Status.DEADLINE_EXCEEDED.withDescription("reader stalled").asRuntimeException();
           }
         }
-        session.lastHeardNanos = System.nanoTime();
+        session.lastActivityNanos = System.nanoTime();
         ByteString data = chunk(channel, offset);
         if (data.isEmpty()) {
           return;

@@ -37,7 +37,7 @@ public final class ApplyStage {
 
   /// Progress is reported after this many bytes. Raft limits the unapplied bytes, and needs a
   /// report before this stage runs out of work.
-  private static final long TELL_AFTER_BYTES = 1 << 20;
+  private static final long REPORT_AFTER_BYTES = 1 << 20;
 
   private final Mailbox<ApplyWork> mailbox = new Mailbox<>(Integer.MAX_VALUE);
   private final Wiring wiring;
@@ -49,7 +49,7 @@ public final class ApplyStage {
   /// Confined to the stage's thread.
   private final EntryApplier applier;
 
-  private long bytesSinceTold;
+  private long bytesSinceReport;
 
   private volatile long appliedIndex;
   private volatile Cluster cluster;
@@ -200,7 +200,7 @@ public final class ApplyStage {
     EntryApplier.Batch batch = applier.apply(work.entries());
     ReadView view = batch.applied().view();
     wiring.views().publish(view);
-    tell(work.entries(), batch.report());
+    reportApplied(work.entries(), batch.report());
     wiring.leases().applied(batch.applied());
     for (int i = 0; i < work.callers().size(); i++) {
       Caller caller = work.callers().get(i);
@@ -222,15 +222,15 @@ public final class ApplyStage {
     wiring.events().batchApplied(work.entries().size(), System.nanoTime() - start);
   }
 
-  private void tell(List<Entry> entries, @Nullable AppliedReport report) {
+  private void reportApplied(List<Entry> entries, @Nullable AppliedReport report) {
     if (report != null) {
       cluster = report.cluster();
       wiring.raftStage().post(replica -> replica.applied(report));
     }
     appliedIndex = entries.getLast().index();
-    bytesSinceTold += bytesOf(entries);
-    if (bytesSinceTold >= TELL_AFTER_BYTES) {
-      bytesSinceTold = 0;
+    bytesSinceReport += bytesOf(entries);
+    if (bytesSinceReport >= REPORT_AFTER_BYTES) {
+      bytesSinceReport = 0;
       wiring.raftStage().post(_ -> {});
     }
   }

@@ -20,7 +20,7 @@ public final class CompactionStage implements StateObserver {
 
   /// Deleted rows use disk space until a flush and a RocksDB compaction. This many deleted bytes
   /// trigger a flush; fewer wait for the next regular one.
-  private static final long WORTH_A_FLUSH_BYTES = 8 << 20;
+  private static final long FLUSH_THRESHOLD_BYTES = 8 << 20;
 
   private final Supplier<Compaction> compactions;
   private final ApplyStage apply;
@@ -103,7 +103,7 @@ public final class CompactionStage implements StateObserver {
     }
     List<Runnable> finished = takeFinished();
     if (removed || !finished.isEmpty()) {
-      boolean worthAFlush = isWorthAFlush();
+      boolean worthAFlush = shouldFlush();
       // The current view still pins the removed rows, so refresh it before the flush.
       apply.refresh(() -> {
         if (worthAFlush) {
@@ -115,9 +115,9 @@ public final class CompactionStage implements StateObserver {
     return stateReplaced && !closing;
   }
 
-  private boolean isWorthAFlush() {
+  private boolean shouldFlush() {
     long removedBytes = compaction.removedBytes();
-    boolean worth = removedBytes - flushedBytes >= WORTH_A_FLUSH_BYTES;
+    boolean worth = removedBytes - flushedBytes >= FLUSH_THRESHOLD_BYTES;
     if (worth) {
       flushedBytes = removedBytes;
     }

@@ -38,7 +38,7 @@ public final class RaftStage {
   /// An input for the replica.
   @FunctionalInterface
   public interface Input {
-    void tell(Replica replica);
+    void applyTo(Replica replica);
   }
 
   /// The dependencies that exist only after all stages are created.
@@ -147,7 +147,7 @@ public final class RaftStage {
       Replica replica = with.replica();
       // Read before draining, so that the inputs include all reports up to this index.
       long applied = with.appliedIndex().getAsLong();
-      inputs.drain(input -> input.tell(replica));
+      inputs.drain(input -> input.applyTo(replica));
       replica.applied(applied);
       requests.drain(replica::accept);
       with.published().accept(replica);

@@ -17,7 +17,7 @@ public final class StateWaiters implements StateObserver {
   private final long timeoutNanos;
   private final LongSupplier nanoTime;
   private final ToLongFunction<ReadView> reached;
-  private final LongSupplier heard;
+  private final LongSupplier currentProgress;
   private final PriorityQueue<Wait> waiting =
       new PriorityQueue<>(Comparator.comparingLong(Wait::goal));
   private volatile boolean any;
@@ -25,21 +25,21 @@ public final class StateWaiters implements StateObserver {
   private record Wait(long goal, long deadlineNanos, Runnable goOn) {}
 
   /// @param reached returns the progress of a view
-  /// @param heard returns the progress that a waiting call would see now
+  /// @param currentProgress returns the progress that a waiting call would see now
   public StateWaiters(
       long timeoutNanos,
       LongSupplier nanoTime,
       ToLongFunction<ReadView> reached,
-      LongSupplier heard) {
+      LongSupplier currentProgress) {
     this.timeoutNanos = timeoutNanos;
     this.nanoTime = nanoTime;
     this.reached = reached;
-    this.heard = heard;
+    this.currentProgress = currentProgress;
   }
 
   /// Runs `goOn` when the state reaches the goal, or after the timeout.
   public void until(long goal, Runnable goOn) {
-    if (heard.getAsLong() < goal && maybeWait(goal, goOn)) {
+    if (currentProgress.getAsLong() < goal && maybeWait(goal, goOn)) {
       return;
     }
     goOn.run();
@@ -48,7 +48,7 @@ public final class StateWaiters implements StateObserver {
   private synchronized boolean maybeWait(long goal, Runnable goOn) {
     any = true;
     // Read after `any` is set: either the apply stage sees the wait, or this sees the state.
-    if (waiting.size() == MAX_WAITING || heard.getAsLong() >= goal) {
+    if (waiting.size() == MAX_WAITING || currentProgress.getAsLong() >= goal) {
       return false;
     }
     waiting.add(new Wait(goal, nanoTime.getAsLong() + timeoutNanos, goOn));

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 /// A running member's status. Health checks and metrics read it from any thread.
 public interface LocalStatus {
   /// Returns the member's current status. It needs no quorum.
-  Standing standing();
+  Summary currentStatus();
 
   /// Returns the counters since the start.
   MemberCounters counters();
@@ -24,7 +24,7 @@ public interface LocalStatus {
   /// @param leaderId 0 if no leader is known
   /// @param clusterVersion absent until the members have agreed on one
   /// @param pendingProposals requests that wait for their entry to be applied
-  record Standing(
+  record Summary(
       long clusterId,
       long memberId,
       long leaderId,

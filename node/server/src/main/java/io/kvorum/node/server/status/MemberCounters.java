@@ -42,7 +42,7 @@ public final class MemberCounters {
   public final DurationHistogram hashesByRevision = new DurationHistogram(0.01, 15);
 
   /// The TTLs of granted leases.
-  public final DurationHistogram leaseLives = new DurationHistogram(1, 24);
+  public final DurationHistogram leaseTtls = new DurationHistogram(1, 24);
 
   /// This field and the following ones are gauges.
   public final LongAdder defragmenting = new LongAdder();

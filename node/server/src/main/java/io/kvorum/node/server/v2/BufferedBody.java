@@ -19,11 +19,11 @@ abstract class BufferedBody implements HttpRequestHandler {
   private final Limits limits;
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
   private final Runnable granted;
-  private Room room = Room.NONE;
+  private Reservation room = Reservation.NONE;
   private boolean over;
 
   /// The state of the request's reservation for a large body.
-  private enum Room {
+  private enum Reservation {
     NONE,
     WAITING,
     TAKEN
@@ -35,7 +35,7 @@ abstract class BufferedBody implements HttpRequestHandler {
   protected BufferedBody(HttpReply reply, Limits limits) {
     this.reply = reply;
     this.limits = limits;
-    this.granted = () -> reply.loop().execute(this::roomGranted);
+    this.granted = () -> reply.loop().execute(this::memoryGranted);
   }
 
   /// Starts reading. Call it after construction.
@@ -61,10 +61,10 @@ abstract class BufferedBody implements HttpRequestHandler {
     bytes.writeBytes(piece);
     if (bytes.size() > limits.maxBytes()) {
       over = true;
-      giveRoom();
+      releaseMemory();
       tooLong();
-    } else if (bytes.size() > FREE_BYTES && room == Room.NONE) {
-      room = Room.WAITING;
+    } else if (bytes.size() > FREE_BYTES && room == Reservation.NONE) {
+      room = Reservation.WAITING;
       reply.bodyWithin(0);
       limits.room().take(limits.maxBytes(), granted);
     } else {
@@ -72,25 +72,26 @@ abstract class BufferedBody implements HttpRequestHandler {
     }
   }
 
-  private void roomGranted() {
-    if (room == Room.WAITING) {
-      room = Room.TAKEN;
+  private void memoryGranted() {
+    if (room == Reservation.WAITING) {
+      room = Reservation.TAKEN;
       read();
     }
   }
 
-  private void giveRoom() {
-    if (room == Room.TAKEN || (room == Room.WAITING && !limits.room().leave(granted))) {
+  private void releaseMemory() {
+    if (room == Reservation.TAKEN
+        || (room == Reservation.WAITING && !limits.room().leave(granted))) {
       limits.room().give(limits.maxBytes());
     }
-    room = Room.NONE;
+    room = Reservation.NONE;
   }
 
   @Override
   public void bodyEnded() {
     if (!over) {
       over = true;
-      giveRoom();
+      releaseMemory();
       reply.bodyWithin(0);
       whole(bytes.toByteArray());
     }
@@ -100,7 +101,7 @@ abstract class BufferedBody implements HttpRequestHandler {
   public void gone() {
     if (!over) {
       over = true;
-      giveRoom();
+      releaseMemory();
     }
     left();
   }

@@ -173,7 +173,7 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
   }
 
   private void get(KeysRequest.Get get) {
-    ResponseMemory.Share memory = parts.backend().answerMemory().share();
+    ResponseMemory.Share memory = parts.backend().responseMemory().share();
     boolean offered =
         parts
             .backend()
@@ -360,12 +360,12 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
   }
 
   private List<Map.Entry<String, String>> headers(long index) {
-    LocalStatus.Standing standing = parts.backend().standing();
+    LocalStatus.Summary summary = parts.backend().currentStatus();
     var headers = new ArrayList<Map.Entry<String, String>>();
     headers.add(cluster());
     headers.add(Map.entry("x-etcd-index", Long.toString(index)));
-    headers.add(Map.entry("x-raft-index", Long.toString(standing.committedIndex())));
-    headers.add(Map.entry("x-raft-term", Long.toString(standing.term())));
+    headers.add(Map.entry("x-raft-index", Long.toString(summary.committedIndex())));
+    headers.add(Map.entry("x-raft-term", Long.toString(summary.term())));
     return headers;
   }
 }

@@ -130,7 +130,7 @@ final class V2Watches implements StateObserver {
 
   private void expired(@Nullable List<Outcome.V2Done> ended) {
     if (ended == null) {
-      loseSight();
+      onEventsSkipped();
       return;
     }
     for (Outcome.V2Done done : ended) {
@@ -141,11 +141,11 @@ final class V2Watches implements StateObserver {
 
   @Override
   public void restored(ReadView view) {
-    loseSight();
+    onEventsSkipped();
   }
 
   /// Ends all watches, because events were skipped. Their clients must start again.
-  private synchronized void loseSight() {
+  private synchronized void onEventsSkipped() {
     List<Watch> lost = byPath.values().stream().flatMap(List::stream).toList();
     byPath.clear();
     lost.forEach(watch -> {

@@ -205,7 +205,7 @@ final class CatchUp {
   private void distributeRead(Page page) {
     switch (page.outcome()) {
       case Outcome.EventPage events -> {
-        note(page, events.events());
+        addToBatch(page, events.events());
         for (Watcher watcher : page.watchers()) {
           WideRevision at = watcher.wide();
           if (at == null) {
@@ -237,10 +237,10 @@ final class CatchUp {
     }
   }
 
-  private static void note(Page page, List<Event> events) {
+  private static void addToBatch(Page page, List<Event> events) {
     for (Event event : events) {
       var written = new Written(event);
-      page.wanted().forEachOf(event.current().key(), watcher -> watcher.note(written));
+      page.wanted().forEachOf(event.current().key(), watcher -> watcher.addToBatch(written));
     }
   }
 
@@ -270,7 +270,7 @@ final class CatchUp {
           watcher.next(),
           event -> {
             if (watcher.range().wants(event.current().key())) {
-              watcher.note(new Written(event));
+              watcher.addToBatch(new Written(event));
             }
           });
       List<Written> events = watcher.takeBatch();

@@ -34,7 +34,7 @@ final class LiveEvents {
       watchers.synced.forEachOf(
           event.current().key(),
           watcher -> {
-            if (watcher.note(written)) {
+            if (watcher.addToBatch(written)) {
               touched.add(watcher);
             }
           });

@@ -238,7 +238,7 @@ public final class WatchHub implements StateObserver {
   }
 
   /// The number of unanswered progress requests.
-  int progressOwed() {
+  int pendingProgressRequests() {
     return progress.pendingRequests();
   }
 }

@@ -145,7 +145,7 @@ final class Watcher {
   }
 
   /// Adds a wanted event to the batch. Returns true if it is the first.
-  boolean note(EventWriter.Written written) {
+  boolean addToBatch(EventWriter.Written written) {
     Event event = written.event();
     if (event.revision() < next || !options.wants(event)) {
       return false;

@@ -17,12 +17,12 @@ final class PreconditionInterceptorTest {
 
   @Test
   void version_isText() {
-    assertThat(PreconditionInterceptor.saysItsVersionInText(new Metadata())).isTrue();
+    assertThat(PreconditionInterceptor.hasTextVersion(new Metadata())).isTrue();
     assertThat(
-            PreconditionInterceptor.saysItsVersionInText(
+            PreconditionInterceptor.hasTextVersion(
                 version("3.6-ü".getBytes(StandardCharsets.UTF_8))))
         .isTrue();
-    assertThat(PreconditionInterceptor.saysItsVersionInText(version(new byte[] {'3', (byte) 0xff})))
+    assertThat(PreconditionInterceptor.hasTextVersion(version(new byte[] {'3', (byte) 0xff})))
         .isFalse();
   }
 }

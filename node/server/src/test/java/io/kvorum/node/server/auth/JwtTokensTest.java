@@ -70,7 +70,7 @@ final class JwtTokensTest {
     byte[] signature = keys.sign(content.getBytes(StandardCharsets.US_ASCII));
     String token =
         content + "." + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
-    return tokens.resolve(token, accounts()) instanceof TokenProvider.Resolution.Good;
+    return tokens.resolve(token, accounts()) instanceof TokenProvider.Resolution.Valid;
   }
 
   private static String encoded(String json) {

@@ -111,7 +111,7 @@ final class BootstrapGoldenTest {
 
     private final class Peers implements Bootstrap.Peers {
       @Override
-      public void tellFounding(long clusterId) {}
+      public void announceBootstrap(long clusterId) {}
 
       @Override
       public Answer ask(List<URI> peerUrls, long deadlineMillis) {

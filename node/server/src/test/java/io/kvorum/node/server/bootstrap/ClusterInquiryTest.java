@@ -52,7 +52,7 @@ final class ClusterInquiryTest {
     var peers =
         new Bootstrap.Peers() {
           @Override
-          public void tellFounding(long clusterId) {}
+          public void announceBootstrap(long clusterId) {}
 
           @Override
           public Answer ask(List<URI> urls, long deadlineMillis) {
@@ -79,7 +79,7 @@ final class ClusterInquiryTest {
     var peers =
         new Bootstrap.Peers() {
           @Override
-          public void tellFounding(long clusterId) {}
+          public void announceBootstrap(long clusterId) {}
 
           @Override
           public Answer ask(List<URI> urls, long deadlineMillis) {
@@ -121,15 +121,15 @@ final class ClusterInquiryTest {
     CompletableFuture<Findings> start(InitialCluster cluster, String name) {
       return CompletableFuture.supplyAsync(
           () -> {
-            tellFounding(7);
+            announceBootstrap(7);
             return new ClusterInquiry(this, cluster, name, FOUND).make(ENDLESS);
           },
           Thread.ofVirtual()::start);
     }
 
     @Override
-    public void tellFounding(long clusterId) {
-      port.tellFounding(clusterId);
+    public void announceBootstrap(long clusterId) {
+      port.announceBootstrap(clusterId);
     }
 
     @Override

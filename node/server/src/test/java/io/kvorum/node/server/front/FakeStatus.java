@@ -18,8 +18,8 @@ final class FakeStatus implements LocalStatus {
   volatile Optional<String> clusterVersion = Optional.of("3.6");
 
   @Override
-  public Standing standing() {
-    return new Standing(
+  public Summary currentStatus() {
+    return new Summary(
         0xc1,
         1,
         leaderId,

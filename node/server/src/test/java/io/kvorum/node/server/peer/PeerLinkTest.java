@@ -93,7 +93,7 @@ final class PeerLinkTest {
     public void unreachable(MemberId peer) {}
 
     @Override
-    public void removedSays(MemberId peer) {}
+    public void removalReportedBy(MemberId peer) {}
 
     @Override
     public void sent(MemberId peer, long bytes) {}

@@ -39,14 +39,14 @@ final class WatchBugsTest {
     hub.put("k");
     idle.askForProgress();
     hub.settle();
-    assertThat(hub.hub.progressOwed()).isZero();
+    assertThat(hub.hub.pendingProgressRequests()).isZero();
     HandDrivenHub.Client leaving = hub.new Client();
     leaving.watch("k", "l", 0);
     hub.put("k");
     leaving.askForProgress();
     hub.hub.closed(leaving.stream);
     hub.settle();
-    assertThat(hub.hub.progressOwed()).isZero();
+    assertThat(hub.hub.pendingProgressRequests()).isZero();
     assertThat(idle.responses).isEmpty();
   }
 

@@ -164,7 +164,7 @@ public final class RocksStore implements KvStore {
       return;
     }
     flush();
-    throw told(
+    throw reported(
         new StoreFailure(
             StoreFailure.Kind.FAILED_DISK,
             "a flush or compaction in the background has failed",
@@ -314,10 +314,10 @@ public final class RocksStore implements KvStore {
   }
 
   StoreFailure failed(String operation, RocksDBException cause) {
-    return told(StoreFailure.of(operation, cause));
+    return reported(StoreFailure.of(operation, cause));
   }
 
-  private StoreFailure told(StoreFailure failure) {
+  private StoreFailure reported(StoreFailure failure) {
     if (failed.compareAndSet(false, true)) {
       onFailure.accept(failure);
     }

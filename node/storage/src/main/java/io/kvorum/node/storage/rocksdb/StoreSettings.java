@@ -15,7 +15,7 @@ public record StoreSettings(long blockCacheBytes, long unflushedBytes, int maxOp
   public static final StoreSettings DEFAULT = new StoreSettings(96 * MEBIBYTE, 48 * MEBIBYTE);
 
   /// Scales the limits down for a small heap, which implies a small machine or container.
-  public static StoreSettings beside(long heapBytes) {
+  public static StoreSettings forHeap(long heapBytes) {
     return new StoreSettings(
         Math.clamp(heapBytes / 8 * 3, MEBIBYTE, DEFAULT.blockCacheBytes),
         Math.clamp(heapBytes / 16 * 3, MEBIBYTE, DEFAULT.unflushedBytes));

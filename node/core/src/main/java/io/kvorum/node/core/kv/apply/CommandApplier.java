@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class CommandApplier {
 
   private final Workspace workspace;
-  private final ResponseBudget room = this::maybeTakeRoom;
+  private final ResponseBudget room = this::maybeReserveQuota;
   private final TreeSet<Alarm> alarms;
   private AppliedState state;
   private Accounts accounts;
@@ -133,7 +133,7 @@ final class CommandApplier {
       if (batch.get(i) instanceof Committed.CommandEntry(long index, _, byte[] data)
           && index > state.appliedIndex()
           && CommandCodec.formatVersion(data) <= state.featureLevel()
-          && CommandCodec.read(data) instanceof CommandCodec.Content.Sound(Command command)) {
+          && CommandCodec.read(data) instanceof CommandCodec.Content.Valid(Command command)) {
         commands[i] = command;
       }
     }
@@ -176,7 +176,7 @@ final class CommandApplier {
 
   private Outcome apply(Committed.CommandEntry entry) {
     return switch (CommandCodec.read(entry.data())) {
-      case CommandCodec.Content.Sound(Command command) -> apply(command, entry);
+      case CommandCodec.Content.Valid(Command command) -> apply(command, entry);
       case CommandCodec.Content.Unreadable(String reason) -> new Outcome.Unreadable(reason);
     };
   }
@@ -226,9 +226,9 @@ final class CommandApplier {
     return reason == null ? null : new Outcome.Unauthorized(reason);
   }
 
-  private boolean allAttached(long lease, Predicate<Bytes> such) {
+  private boolean allAttached(long lease, Predicate<Bytes> predicate) {
     workspace.commitAttachments(state);
-    return workspace.allAttached(lease, such);
+    return workspace.allAttached(lease, predicate);
   }
 
   private Outcome changeAccounts(AuthCommand command, long index) {
@@ -305,7 +305,7 @@ final class CommandApplier {
     return new TxnWrite(workspace, state, entry, room, null);
   }
 
-  private boolean maybeTakeRoom(long bytes) {
+  private boolean maybeReserveQuota(long bytes) {
     if (bytes > answerBytes) {
       return false;
     }
@@ -375,7 +375,7 @@ final class CommandApplier {
           case GET -> {
             var type = alarm.type();
             yield alarms.stream()
-                .filter(raised -> type == Alarm.Type.NONE || raised.type().isMeantBy(type))
+                .filter(raised -> type == Alarm.Type.NONE || raised.type().matches(type))
                 .toList();
           }
           case ACTIVATE -> activate(alarm);
@@ -398,7 +398,7 @@ final class CommandApplier {
     List<Alarm> ended =
         alarms.stream()
             .filter(raised -> raised.memberId() == alarm.memberId())
-            .filter(raised -> raised.type().isMeantBy(alarm.type()))
+            .filter(raised -> raised.type().matches(alarm.type()))
             .toList();
     for (Alarm raised : ended) {
       alarms.remove(raised);

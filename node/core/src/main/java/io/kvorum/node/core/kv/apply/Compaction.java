@@ -45,7 +45,7 @@ public final class Compaction {
     try (KvStore.Snapshot snapshot = store.snapshot()) {
       long compactRevision = AppliedState.read(snapshot).compactRevision();
       CompactionProgress removal = CompactionProgress.read(snapshot);
-      if (!removal.isUnderWay()) {
+      if (!removal.isInProgress()) {
         if (compactRevision <= removal.finished()) {
           return false;
         }
@@ -55,7 +55,7 @@ public final class Compaction {
       CompactionProgress next = new Step(snapshot, batch, removal).run(maxChanges);
       next.write(batch);
       store.write(batch);
-      return next.isUnderWay() || compactRevision > next.finished();
+      return next.isInProgress() || compactRevision > next.finished();
     }
   }
 

@@ -270,7 +270,7 @@ final class Workspace implements Keyspace {
     }
     moveLease(key, old == null ? 0 : old.lease(), next.lease());
     HistoryRow.Kind kind = old == null ? HistoryRow.Kind.CREATE : HistoryRow.Kind.UPDATE;
-    note(key, next.mod(), next.sub(), kind, next.value().length());
+    recordChange(key, next.mod(), next.sub(), kind, next.value().length());
     cell.set(next, next.mod());
     heldBytes += size(key, next);
     KeyValue previous = old == null ? null : previous(key, cell);
@@ -311,14 +311,14 @@ final class Workspace implements Keyspace {
   /// Writes the tombstone and its history row, but not the deleted version.
   void keepDeletion(Bytes key, long main, int sub) {
     batch.put(Space.VERSIONS, Rows.versionKey(key, main, sub), Rows.NOTHING);
-    note(key, main, sub, HistoryRow.Kind.DELETE, 0);
+    recordChange(key, main, sub, HistoryRow.Kind.DELETE, 0);
   }
 
   private void keepVersion(Bytes key, StoredVersion old) {
     batch.put(Space.VERSIONS, Rows.versionKey(key, old.mod(), old.sub()), Rows.version(old));
   }
 
-  private void note(Bytes key, long main, int sub, HistoryRow.Kind kind, int valueBytes) {
+  private void recordChange(Bytes key, long main, int sub, HistoryRow.Kind kind, int valueBytes) {
     batch.put(Space.HISTORY, Rows.historyKey(main, sub), Rows.history(kind, key));
     bytesAdded += Rows.cost(key, valueBytes);
   }
@@ -382,8 +382,8 @@ final class Workspace implements Keyspace {
   }
 
   /// Whether all stored keys of a lease match the predicate.
-  boolean allAttached(long id, Predicate<Bytes> such) {
-    return MetaRows.allAttached(store.latest(), id, such);
+  boolean allAttached(long id, Predicate<Bytes> predicate) {
+    return MetaRows.allAttached(store.latest(), id, predicate);
   }
 
   void change(RecordChange change) {

@@ -76,7 +76,7 @@ public final class Access {
   }
 
   /// Requires any authenticated user.
-  public @Nullable AuthRefusal anybody() {
+  public @Nullable AuthRefusal anyUser() {
     return general;
   }
 
@@ -104,7 +104,7 @@ public final class Access {
   public interface Attached {
 
     /// Whether all keys of a lease match the predicate.
-    boolean all(long lease, Predicate<Bytes> such);
+    boolean all(long lease, Predicate<Bytes> predicate);
   }
 
   /// Requires read permission on every key of a lease.
@@ -132,13 +132,15 @@ public final class Access {
         // Check each lease only once, because it may have many keys.
         var writable = new HashMap<Long, Boolean>();
         yield transaction(
-            txn, (lease, such) -> writable.computeIfAbsent(lease, _ -> attached.all(lease, such)));
+            txn,
+            (lease, predicate) ->
+                writable.computeIfAbsent(lease, _ -> attached.all(lease, predicate)));
       }
-      case Command.LeaseGrant _ -> anybody();
+      case Command.LeaseGrant _ -> anyUser();
       case Command.LeaseRevoke(long id) -> writeAll(id, attached);
       case Command.Compact _ -> root();
       case Command.AlarmRequest(Alarm.Action action, _, _) ->
-          action == Alarm.Action.GET ? anybody() : root();
+          action == Alarm.Action.GET ? anyUser() : root();
       case Command.LeaseCheckpoint _,
           Command.MemberAttributes _,
           Command.ClusterVersion _,

@@ -92,7 +92,7 @@ public final class AccountChanges {
       return refused(AuthRefusal.USER_EXISTS);
     }
     var user = new User(add.name(), add.passwordHash(), add.passwordless(), List.of(), 0);
-    return new Result.Changed(edit().putAnew(user).done());
+    return new Result.Changed(edit().putAndInvalidateTokens(user).done());
   }
 
   private Result deleteUser(String name) {
@@ -110,7 +110,7 @@ public final class AccountChanges {
       return refused(AuthRefusal.USER_NOT_FOUND);
     }
     User changed = user.withPasswordHash(user.passwordless() ? "" : hash);
-    return new Result.Changed(edit().putAnew(changed).done());
+    return new Result.Changed(edit().putAndInvalidateTokens(changed).done());
   }
 
   private Result grantRole(String name, String role) {

@@ -98,7 +98,7 @@ public final class Accounts {
   }
 
   /// Whether a token issued to the user at this auth revision is still valid.
-  public boolean honours(String user, long authRevision) {
+  public boolean isTokenValid(String user, long authRevision) {
     User known = maybeUser(user);
     return enabled()
         && known != null
@@ -140,7 +140,7 @@ public final class Accounts {
     }
 
     /// Puts a user and invalidates its earlier tokens.
-    Edit putAnew(User user) {
+    Edit putAndInvalidateTokens(User user) {
       return put(user.changedAt(revision));
     }
 
@@ -221,7 +221,7 @@ public final class Accounts {
 
   private static NavigableMap<Bytes, User> users(KvStore.Reader reader) {
     var users = new TreeMap<Bytes, User>();
-    try (KvStore.Cursor cursor = reader.cursor(Space.META, USERS, Rows.behindPrefix(USERS))) {
+    try (KvStore.Cursor cursor = reader.cursor(Space.META, USERS, Rows.prefixEnd(USERS))) {
       while (cursor.next()) {
         Bytes name = Bytes.wrap(Rows.metaName(cursor.key()));
         users.put(name, user(name.toString(), cursor.value()));
@@ -232,7 +232,7 @@ public final class Accounts {
 
   private static NavigableMap<Bytes, AuthRole> roles(KvStore.Reader reader) {
     var roles = new TreeMap<Bytes, AuthRole>();
-    try (KvStore.Cursor cursor = reader.cursor(Space.META, ROLES, Rows.behindPrefix(ROLES))) {
+    try (KvStore.Cursor cursor = reader.cursor(Space.META, ROLES, Rows.prefixEnd(ROLES))) {
       while (cursor.next()) {
         Bytes name = Bytes.wrap(Rows.metaName(cursor.key()));
         roles.put(name, role(name.toString(), cursor.value()));

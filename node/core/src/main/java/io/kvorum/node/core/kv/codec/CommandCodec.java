@@ -175,7 +175,7 @@ public final class CommandCodec {
   /// The result of decoding an entry.
   public sealed interface Content {
 
-    record Sound(Command command) implements Content {}
+    record Valid(Command command) implements Content {}
 
     /// The bytes are malformed, or no member could have proposed the command.
     record Unreadable(String reason) implements Content {}
@@ -184,7 +184,7 @@ public final class CommandCodec {
   /// Reads an entry whose format version has been accepted.
   public static Content read(byte[] entry) {
     try {
-      return new Content.Sound(decode(entry));
+      return new Content.Valid(decode(entry));
     } catch (ByteReader.Unreadable nonsense) {
       return new Content.Unreadable(String.valueOf(nonsense.getMessage()));
     }
@@ -198,9 +198,9 @@ public final class CommandCodec {
     }
     return switch (read(entry)) {
       case Content.Unreadable(String reason) -> Optional.of(reason);
-      case Content.Sound(Command.FeatureLevel(int level)) when level > FORMAT_VERSION ->
+      case Content.Valid(Command.FeatureLevel(int level)) when level > FORMAT_VERSION ->
           Optional.of("the leader does not support feature level " + level);
-      case Content.Sound _ -> Optional.empty();
+      case Content.Valid _ -> Optional.empty();
     };
   }
 

@@ -15,7 +15,7 @@ public record Alarm(long memberId, Type type) implements Comparable<Alarm> {
     CORRUPT_MEMBER;
 
     /// Whether this type matches the one in a client's request.
-    public boolean isMeantBy(Type asked) {
+    public boolean matches(Type asked) {
       return this == asked || (this == CORRUPT_MEMBER && asked == CORRUPT);
     }
   }

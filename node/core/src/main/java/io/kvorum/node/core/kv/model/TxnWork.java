@@ -11,10 +11,10 @@ import java.util.function.Consumer;
 public final class TxnWork {
 
   /// Locks, elections and the Kubernetes API server need fewer.
-  private static final int SLIGHT_RANGES = 4;
+  private static final int LIGHTWEIGHT_RANGES = 4;
 
   /// More than a transaction can hold without nesting, unless `--max-txn-ops` was raised.
-  private static final int SLIGHT_OPERATIONS = 400;
+  private static final int LIGHTWEIGHT_OPERATIONS = 400;
 
   private static final int OPERATION_BYTES = 128;
 
@@ -49,8 +49,8 @@ public final class TxnWork {
   }
 
   /// Whether it costs no more than a few ordinary requests, in any state.
-  public boolean isSlight() {
-    return ranges <= SLIGHT_RANGES && operations <= SLIGHT_OPERATIONS;
+  public boolean isLightweight() {
+    return ranges <= LIGHTWEIGHT_RANGES && operations <= LIGHTWEIGHT_OPERATIONS;
   }
 
   /// The number of compares and operations.

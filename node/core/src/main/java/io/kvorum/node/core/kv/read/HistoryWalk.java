@@ -59,7 +59,7 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
   /// How many changes are read at once, and whether their values overflowed the buffer last time.
   private int rowsAtOnce = FIRST_ROWS;
 
-  private boolean hadNoRoom;
+  private boolean limitReached;
 
   /// A buffered change. Its key and value are ranges in the buffers.
   private static final class Slot {
@@ -183,8 +183,8 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
   private void readValues(int puts) {
     byte[] array = keys.array();
     Arrays.sort(wanted, 0, puts, newestFirstByKey(array));
-    hadNoRoom = false;
-    live.beginAnew();
+    limitReached = false;
+    live.reset();
     int older = 0;
     for (int i = 0; i < puts; i++) {
       Slot slot = wanted[i];
@@ -192,12 +192,12 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
         wanted[older++] = slot;
       }
     }
-    versions.beginAnew();
+    versions.reset();
     for (int i = 0; i < older; i++) {
       takeVersion(wanted[i]);
     }
     rowsAtOnce =
-        hadNoRoom ? Math.max(MIN_ROWS, rowsAtOnce / 2) : Math.min(MAX_ROWS, 2 * rowsAtOnce);
+        limitReached ? Math.max(MIN_ROWS, rowsAtOnce / 2) : Math.min(MAX_ROWS, 2 * rowsAtOnce);
   }
 
   /// The order of VERSIONS. LIVE has the same order, with one row per key.
@@ -243,7 +243,7 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
 
   private void postpone(Slot slot) {
     slot.isLate = true;
-    hadNoRoom = true;
+    limitReached = true;
   }
 
   private void readLate(Slot slot) {

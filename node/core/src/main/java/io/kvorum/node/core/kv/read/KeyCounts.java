@@ -51,7 +51,7 @@ public final class KeyCounts {
   public static KeyCounts read(KvStore.Reader reader) {
     SortedTree<Long> buckets = SortedTree.<Long>empty().put(Rows.NOTHING, 0L, 0);
     byte[] from = Rows.meta('n', Rows.NOTHING);
-    try (KvStore.Cursor cursor = reader.cursor(Space.META, from, Rows.behindPrefix(from))) {
+    try (KvStore.Cursor cursor = reader.cursor(Space.META, from, Rows.prefixEnd(from))) {
       while (cursor.next()) {
         long count = new ByteReader(cursor.value()).varint();
         buckets = buckets.put(Rows.metaName(cursor.key()), count, count);

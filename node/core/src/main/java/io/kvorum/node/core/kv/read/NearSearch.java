@@ -20,7 +20,7 @@ final class NearSearch implements AutoCloseable {
   private boolean isOnRow;
 
   /// Whether no row lies between the last requested key and the cursor.
-  private boolean isRightBehind;
+  private boolean isAdjacent;
 
   /// How many steps to try before a seek. It shrinks when stepping fails to reach the key.
   private int steps = MAX_STEPS;
@@ -35,8 +35,8 @@ final class NearSearch implements AutoCloseable {
   }
 
   /// Allows the next key to be below the previous one.
-  void beginAnew() {
-    isRightBehind = false;
+  void reset() {
+    isAdjacent = false;
     steps = MAX_STEPS;
   }
 
@@ -44,14 +44,14 @@ final class NearSearch implements AutoCloseable {
   /// one.
   boolean find(byte[] array, int from, int to) {
     int order = order(array, from, to);
-    if (order > 0 && isRightBehind) {
+    if (order > 0 && isAdjacent) {
       return false;
     }
     for (int i = 0; order < 0 && i < steps; i++) {
       moved(cursor.next());
       order = order(array, from, to);
       if (order >= 0) {
-        isRightBehind = true;
+        isAdjacent = true;
         steps = Math.min(MAX_STEPS, 2 * steps);
         return order == 0;
       }
@@ -61,7 +61,7 @@ final class NearSearch implements AutoCloseable {
       moved(cursor.seek(Arrays.copyOfRange(array, from, to)));
       order = order(array, from, to);
     }
-    isRightBehind = true;
+    isAdjacent = true;
     return order == 0;
   }
 

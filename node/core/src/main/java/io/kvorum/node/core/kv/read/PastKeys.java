@@ -135,7 +135,7 @@ public record PastKeys(PresentKeys present, long revision, long current) impleme
           if (found == null) {
             found = newestUpToRevision(next);
           }
-          stepBehind(next);
+          stepPast(next);
         }
         if (found != null) {
           key = next;
@@ -176,7 +176,7 @@ public record PastKeys(PresentKeys present, long revision, long current) impleme
       return version(versions);
     }
 
-    private void stepBehind(Bytes done) {
+    private void stepPast(Bytes done) {
       for (int steps = 0; isSame(done, versionsKey); steps++) {
         boolean more =
             steps < STEPS_BEFORE_SEEK ? versions.next() : versions.seek(Rows.versionsAfter(done));

@@ -48,7 +48,7 @@ public final class RangeRead {
   }
 
   /// A dry run: reads the rows that `answer` would read, and discards them.
-  static void rehearse(Keyspace keys, RangeQuery query) {
+  static void dryRun(Keyspace keys, RangeQuery query) {
     if (query.rangeEnd().isEmpty()) {
       keys.get(query.key());
       return;

@@ -127,7 +127,7 @@ public final class ReadView implements AutoCloseable {
   /// `AnswerTooLarge` or `TooMuchWork`.
   public Outcome txn(Command.Txn txn, PageCounts counts, ResponseBudget room) {
     try {
-      return new TxnRead(TxnWork.of(txn).isSlight() ? this : through(meter()), counts, room)
+      return new TxnRead(TxnWork.of(txn).isLightweight() ? this : through(meter()), counts, room)
           .answer(txn);
     } catch (MeteredSnapshot.Exhausted _) {
       return new Outcome.TooMuchWork();
@@ -136,7 +136,7 @@ public final class ReadView implements AutoCloseable {
 
   /// Whether a writing transaction would stay within the read limit on this state. This is slow,
   /// because it performs the reads.
-  public boolean affords(Command.Txn txn) {
+  public boolean isWithinReadLimit(Command.Txn txn) {
     MeteredSnapshot meter = meter();
     ReadView metered = through(meter);
     var touched = new TreeSet<Bytes>();
@@ -148,7 +148,7 @@ public final class ReadView implements AutoCloseable {
               // A range also scans the keys that the transaction touched earlier.
               meter.charge(
                   touched.tailSet(query.key()).stream().takeWhile(query.range()::wants).count(), 0);
-              RangeRead.rehearse(metered.keysAt(query.revision()), query);
+              RangeRead.dryRun(metered.keysAt(query.revision()), query);
               touched.add(query.key());
             } else if (operation instanceof Command.Put put) {
               touched.add(put.key());
@@ -273,8 +273,8 @@ public final class ReadView implements AutoCloseable {
   }
 
   /// Whether all keys attached to a lease match the predicate.
-  public boolean allAttached(long lease, Predicate<Bytes> such) {
-    return MetaRows.allAttached(snapshot, lease, such);
+  public boolean allAttached(long lease, Predicate<Bytes> predicate) {
+    return MetaRows.allAttached(snapshot, lease, predicate);
   }
 
   /// The alarms that are raised, sorted.

@@ -39,7 +39,7 @@ public record CompactionProgress(long finished, long target, long main, int sub,
     batch.put(Space.META, KEY, writer.toArray());
   }
 
-  public boolean isUnderWay() {
+  public boolean isInProgress() {
     return target > finished;
   }
 

@@ -27,7 +27,7 @@ public final class MetaRows {
   public static List<Alarm> alarms(KvStore.Reader reader) {
     var alarms = new ArrayList<Alarm>();
     byte[] from = Rows.meta('a', Rows.NOTHING);
-    try (KvStore.Cursor cursor = reader.cursor(Space.META, from, Rows.behindPrefix(from))) {
+    try (KvStore.Cursor cursor = reader.cursor(Space.META, from, Rows.prefixEnd(from))) {
       while (cursor.next()) {
         var name = new ByteReader(Rows.metaName(cursor.key()));
         alarms.add(new Alarm(name.i64(), name.constant(ALARM_TYPES)));
@@ -39,7 +39,7 @@ public final class MetaRows {
   public static List<NamedRecord> records(KvStore.Reader reader, Bytes prefix) {
     var records = new ArrayList<NamedRecord>();
     byte[] from = Rows.meta('r', prefix.array());
-    try (KvStore.Cursor cursor = reader.cursor(Space.META, from, Rows.behindPrefix(from))) {
+    try (KvStore.Cursor cursor = reader.cursor(Space.META, from, Rows.prefixEnd(from))) {
       while (cursor.next()) {
         Bytes name = Bytes.wrap(Rows.metaName(cursor.key()));
         records.add(new NamedRecord(name, Bytes.wrap(cursor.value())));
@@ -70,10 +70,10 @@ public final class MetaRows {
     return keys;
   }
 
-  public static boolean allAttached(KvStore.Reader reader, long id, Predicate<Bytes> such) {
+  public static boolean allAttached(KvStore.Reader reader, long id, Predicate<Bytes> predicate) {
     try (KvStore.Cursor cursor = attached(reader, id, Bytes.EMPTY)) {
       while (cursor.next()) {
-        if (!such.test(Rows.attachedKey(cursor.key()))) {
+        if (!predicate.test(Rows.attachedKey(cursor.key()))) {
           return false;
         }
       }

@@ -204,7 +204,7 @@ public final class Rows {
   }
 
   /// The smallest key above all keys with this prefix. The prefix must not be all FF.
-  public static byte[] behindPrefix(byte[] prefix) {
+  public static byte[] prefixEnd(byte[] prefix) {
     for (int i = prefix.length - 1; i >= 0; i--) {
       if (prefix[i] != (byte) 0xFF) {
         byte[] after = Arrays.copyOf(prefix, i + 1);

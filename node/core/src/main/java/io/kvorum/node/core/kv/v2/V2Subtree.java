@@ -66,7 +66,7 @@ final class V2Subtree {
     var fits = new boolean[] {true};
     rows.scan(
         prefix,
-        Rows.behindPrefix(prefix),
+        Rows.prefixEnd(prefix),
         (key, row) -> {
           String name = V2Rows.name(key, prefix);
           if (!name.startsWith("_")) {

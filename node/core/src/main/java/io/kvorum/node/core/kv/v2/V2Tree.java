@@ -311,7 +311,7 @@ final class V2Tree {
 
   private void removeAll(byte[] prefix, Ended ended) {
     byte[] from = prefix;
-    byte[] to = Rows.behindPrefix(prefix);
+    byte[] to = Rows.prefixEnd(prefix);
     for (List<Ending> next = firstOf(from, to); !next.isEmpty(); next = firstOf(from, to)) {
       for (Ending node : next) {
         remove(node.key(), V2Rows.path(node.key()), node.expiration(), ended);
@@ -406,7 +406,7 @@ final class V2Tree {
 
   private boolean hasChildren(String path) {
     byte[] prefix = V2Rows.childrenOf(path);
-    return !firstOf(prefix, Rows.behindPrefix(prefix)).isEmpty();
+    return !firstOf(prefix, Rows.prefixEnd(prefix)).isEmpty();
   }
 
   /// The node, or null when it or a directory above it does not exist.
