@@ -154,7 +154,7 @@ record Probe(
     private static SSLContext context() {
       try {
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, new TrustManager[] {new TrustAllManager()}, new SecureRandom());
+        context.init(null, new TrustManager[] {new TrustAll()}, new SecureRandom());
         return context;
       } catch (GeneralSecurityException e) {
         throw new IllegalStateException("this JDK has no TLS", e);
@@ -162,7 +162,7 @@ record Probe(
     }
   }
 
-  private static final class TrustAllManager implements X509TrustManager {
+  private static final class TrustAll implements X509TrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) {}
 

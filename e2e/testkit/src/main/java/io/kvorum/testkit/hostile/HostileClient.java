@@ -83,12 +83,12 @@ public final class HostileClient {
     var managers = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
     managers.init(keys, PASSWORD.toCharArray());
     SSLContext context = SSLContext.getInstance("TLS");
-    context.init(managers.getKeyManagers(), new TrustManager[] {new TrustAllManager()}, null);
+    context.init(managers.getKeyManagers(), new TrustManager[] {new TrustAll()}, null);
     return context;
   }
 
   /// Trusts any certificate, because the attacker need not verify its target.
-  private static final class TrustAllManager implements X509TrustManager {
+  private static final class TrustAll implements X509TrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) {}
 
