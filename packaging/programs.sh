@@ -76,8 +76,11 @@ run() {
   java_arguments "${words[@]}"
   # An image's folder has its own Java runtime.
   [ ! -d "$folder/java" ] || java=$folder/java
-  # In the C locale, which services get, Java garbles non-ASCII arguments and file names.
-  [[ ${LC_ALL:-${LC_CTYPE:-${LANG:-}}} =~ [Uu][Tt][Ff]-?8 ]] || export LC_ALL=C.UTF-8
+  # Java garbles non-ASCII arguments and file names in the C locale. Services get that locale, and so does everyone whose own
+  # is not installed. The commands that ctl runs get the caller's value back.
+  if [[ -d /usr/lib/locale/C.utf8 || ! ${LC_ALL:-${LC_CTYPE:-${LANG:-}}} =~ [Uu][Tt][Ff]-?8 ]]; then
+    export KVORUM_CALLER_LC_ALL=${LC_ALL:-} LC_ALL=C.UTF-8
+  fi
   # RocksDB would start a shell to detect the C library. The native code in lib/ is built for glibc.
   ! compgen -G "$folder/lib/librocksdbjni-linux*.so" >/dev/null || export ROCKSDB_MUSL_LIBC=false
   exec "$java/bin/java" "${arguments[@]}" "$@"

@@ -8,11 +8,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Undocumented etcd behavior that tools and scripts rely on.
 @Timeout(600)
@@ -46,12 +46,16 @@ final class HabitsTest {
     }
   }
 
-  /// As services have it, whose locale is C.
-  @Test
-  void textThatIsNotAscii_arrivesWhole() {
+  /// Services have the locale C. A locale that is not installed, as in many containers, acts like
+  /// it.
+  @ParameterizedTest
+  @ValueSource(strings = {"C", "xx_XX.UTF-8"})
+  void textThatIsNotAscii_arrivesWhole(String locale) {
     try (var member = new MemberProcess(Product.KVORUM, "member", folder)) {
       String text =
-          "LC_ALL=C exec \"$@\" --name=$'m\\xc3\\xa9' --data-dir=$'d\\xc3\\xa9'"
+          "LC_ALL="
+              + locale
+              + " exec \"$@\" --name=$'m\\xc3\\xa9' --data-dir=$'d\\xc3\\xa9'"
               + " --initial-cluster=$'m\\xc3\\xa9'=%s --warning-unary-request-duration=$'1\\xc2\\xb5s'"
                   .formatted(member.peerUrl());
       member.start(

@@ -55,6 +55,12 @@ final class CtlProcessTest {
   }
 
   @Test
+  void commandUnderALock_getsTheCallersLocale() {
+    Program.Result lock = ctl("lock", "locale", "--", "printenv", "LC_ALL").run(BOUND);
+    assertThat(lock.output()).as(lock.errors()).isEqualTo("C\n");
+  }
+
+  @Test
   void arguments_areBytesInAnyLocale() {
     // A shell gives the bytes, because this JVM would encode them.
     String command =

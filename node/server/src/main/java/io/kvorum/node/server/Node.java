@@ -11,6 +11,7 @@ import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.config.V2ProxyConfig;
 import io.kvorum.node.runtime.config.Version;
 import io.kvorum.node.runtime.logging.Logs;
+import io.kvorum.node.runtime.logging.RateLimitedLog;
 import io.kvorum.node.runtime.port.EventLoops;
 import io.kvorum.node.runtime.process.ProcessExit;
 import io.kvorum.node.runtime.process.Signals;
@@ -32,9 +33,11 @@ import io.kvorum.node.server.stage.MemberEvents.StopReason;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,6 +49,12 @@ import org.slf4j.spi.LoggingEventBuilder;
 final class Node {
 
   private static final Logger log = LoggerFactory.getLogger("node");
+
+  /// etcd's threshold for a warning about a sync of the log.
+  private static final Duration SLOW_SYNC = Duration.ofSeconds(1);
+
+  /// Lines in ten seconds. All reads of an overloaded member are slow.
+  private static final int MAX_SLOW_READ_LINES = 20;
 
   private final NodeConfig config;
   private final Member.Start start;
@@ -207,6 +216,11 @@ final class Node {
               new Events(directory, metrics));
       try {
         front.openMetrics(member.status());
+        log.atInfo()
+            .addKeyValue("local-member-id", Long.toHexString(decision.identity().memberId()))
+            .addKeyValue("initial-advertise-peer-urls", config.cluster().advertisePeerUrls())
+            .addKeyValue("advertise-client-urls", config.cluster().advertiseClientUrls())
+            .log("now serving peer/client/metrics");
       } catch (StartFailure taken) {
         fail(taken);
       }
@@ -260,8 +274,9 @@ final class Node {
     return switch (awaitEnd()) {
       case End.Asked(int signal) -> {
         Signals.logReceived(signal);
+        log.atInfo().addKeyValue("name", config.name()).log("closing etcd server");
         member.close(true);
-        log.info("closed etcd server");
+        log.atInfo().addKeyValue("name", config.name()).log("closed etcd server");
         yield ExitCode.GRACEFUL;
       }
       case End.Stopped(StopReason reason) -> {
@@ -324,6 +339,7 @@ final class Node {
   private final class Events implements MemberEvents {
     private final DataDirectory directory;
     private final MemberMetrics metrics;
+    private final RateLimitedLog slowReads = new RateLimitedLog(log, MAX_SLOW_READ_LINES);
 
     Events(DataDirectory directory, MemberMetrics metrics) {
       this.directory = directory;
@@ -338,6 +354,19 @@ final class Node {
     @Override
     public void logSynced(int entries, long bytes, long nanos) {
       metrics.logSynced(bytes, nanos);
+      if (nanos > SLOW_SYNC.toNanos()) {
+        tookTooLong(log.atWarn(), nanos, SLOW_SYNC).log("slow fdatasync");
+      }
+    }
+
+    @Override
+    public void readServed(long nanos, Supplier<String> request) {
+      if (nanos > config.slowApply().toNanos()) {
+        tookTooLong(slowReads.atWarn(), nanos, config.slowApply())
+            .addKeyValue("prefix", "read-only range ")
+            .addKeyValue("request", request.get())
+            .log("apply request took too long");
+      }
     }
 
     @Override
@@ -345,12 +374,16 @@ final class Node {
       boolean slow = nanos > config.slowApply().toNanos();
       metrics.batchApplied(nanos, slow);
       if (slow) {
-        log.atWarn()
-            .addKeyValue("took", nanos / 1_000_000 + "ms")
-            .addKeyValue("expected-duration", config.slowApply().toMillis() + "ms")
+        tookTooLong(log.atWarn(), nanos, config.slowApply())
             .addKeyValue("entries", entries)
             .log("apply request took too long");
       }
+    }
+
+    private static LoggingEventBuilder tookTooLong(
+        LoggingEventBuilder line, long nanos, Duration expected) {
+      return line.addKeyValue("took", nanos / 1_000_000 + "ms")
+          .addKeyValue("expected-duration", expected.toMillis() + "ms");
     }
 
     @Override

@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -404,6 +405,9 @@ public final class LocalCluster implements AutoCloseable {
 
     @Override
     public void batchApplied(int entries, long nanos) {}
+
+    @Override
+    public void readServed(long nanos, Supplier<String> request) {}
 
     @Override
     public void stopping(StopReason reason) {

@@ -94,6 +94,48 @@ final class ProcessTest {
     }
   }
 
+  /// Scripts and log filters match these messages.
+  @Test
+  void log_hasEtcdsMessages() {
+    String address = Loopback.next(2379, 2380, 2381);
+    try (Program node =
+        member(address)
+            .with(
+                "--warning-apply-duration=1ns", "--listen-metrics-urls=http://" + address + ":2381")
+            .start()) {
+      node.awaitLine("now serving peer/client/metrics", BOUND);
+      node.awaitLine("serving client traffic insecurely", BOUND);
+      ask(address, "a\tb");
+      node.awaitLine("\"prefix\":\"read-only range \",\"request\":\"key:\\\"a\\\\tb\\\"", BOUND);
+      node.signal("TERM");
+      assertThat(node.awaitExit(BOUND)).as(node.errors()).isZero();
+      assertThat(node.errors())
+          .contains("serving metrics")
+          .containsSubsequence(
+              "\"serving peer traffic\",\"address\":\"" + address + ":2380\"",
+              " became leader at term ",
+              "published local member to cluster through raft",
+              "ready to serve client requests",
+              "apply request took too long",
+              "received signal; shutting down",
+              "closing etcd server",
+              "skipped leadership transfer for single voting member cluster",
+              "stopped serving peer traffic",
+              "closed etcd server");
+    }
+  }
+
+  @Test
+  void takenPeerPort_isNoDiskFailure() throws IOException {
+    String address = Loopback.next(2379, 2380);
+    try (var _ = new ServerSocket(2380, 0, InetAddress.ofLiteral(address))) {
+      Program.Result result = member(address).run(BOUND);
+      assertThat(result.exitCode()).isEqualTo(1);
+      assertThat(result.errors().lines().toList().getLast())
+          .contains("cannot listen on http://" + address + ":2380: Address already in use");
+    }
+  }
+
   /// It waits for others, perhaps for long, and holds nothing that would have to be saved.
   @Test
   void terminatedWhileItSearchesItsCluster_stopsAtOnce() {

@@ -27,6 +27,7 @@ public final class ChildProcess {
   public static int run(List<String> command, Map<String, String> environment, Console console)
       throws CannotStart, CtlFailure, IOException {
     var builder = new ProcessBuilder(command).redirectInput(new File("/dev/null"));
+    restoreLocale(builder.environment());
     builder.environment().putAll(environment);
     console.output().flush();
     Process process;
@@ -63,6 +64,14 @@ public final class ChildProcess {
     } catch (IOException closed) {
       // Stderr is closed. The exit code still reports the result.
       return;
+    }
+  }
+
+  /// The launcher sets `LC_ALL` for the JVM only.
+  private static void restoreLocale(Map<String, String> environment) {
+    String original = environment.remove("KVORUM_CALLER_LC_ALL");
+    if (original != null) {
+      environment.compute("LC_ALL", (_, _) -> original.isEmpty() ? null : original);
     }
   }
 }

@@ -7,7 +7,10 @@ import java.util.regex.Pattern;
 /// Parses Go's duration syntax: `1h30m`, `100ms`, `1.5s`, or a bare `0`.
 public final class GoDuration {
 
-  private static final Pattern PART = Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)(ns|us|µs|ms|s|m|h)");
+  /// Microseconds are written with the micro sign or with the Greek letter mu.
+  private static final Pattern PART =
+      Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)(ns|us|µs|μs|ms|s|m|h)");
+
   private static final Pattern WHOLE = Pattern.compile("[+-]?(0|(" + PART.pattern() + ")+)");
 
   private GoDuration() {}
@@ -58,7 +61,7 @@ public final class GoDuration {
   private static long nanosOf(String unit) {
     return switch (unit) {
       case "ns" -> 1L;
-      case "us", "µs" -> 1_000L;
+      case "us", "µs", "μs" -> 1_000L;
       case "ms" -> 1_000_000L;
       case "s" -> 1_000_000_000L;
       case "m" -> 60_000_000_000L;

@@ -27,8 +27,10 @@ import java.util.regex.Pattern;
 /// name.
 public final class Pem {
 
+  /// Header lines such as `Comment: text` may stand before the body.
   private static final Pattern BLOCK =
-      Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");
+      Pattern.compile(
+          "-----BEGIN ([A-Z0-9 ]+)-----\\s*+(?:[\\w-]++:.*+\\s*+)*+([^-]*+)-----END \\1-----");
 
   /// 1.2.840.113549.1.1.1 with its NULL parameters: rsaEncryption.
   private static final byte[] RSA =
@@ -74,7 +76,8 @@ public final class Pem {
     Matcher block = BLOCK.matcher(text);
     while (block.find()) {
       String body = block.group(2);
-      switch (block.group(1)) {
+      boolean encrypted = block.group().contains("Proc-Type: 4,ENCRYPTED");
+      switch (encrypted ? "ENCRYPTED PRIVATE KEY" : block.group(1)) {
         case "PRIVATE KEY" -> {
           return fromPkcs8(bytes(body));
         }

@@ -85,7 +85,7 @@ public final class GrpcProxy implements AutoCloseable {
     LOG.atInfo()
         .addKeyValue("listen-addr", config.listen())
         .addKeyValue("endpoints", endpoints)
-        .log("gRPC proxy: serving clients");
+        .log("started gRPC proxy");
   }
 
   /// Starts the proxy and opens its ports.

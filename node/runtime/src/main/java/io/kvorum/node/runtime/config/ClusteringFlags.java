@@ -42,7 +42,7 @@ final class ClusteringFlags {
       works(
           "auto-compaction-mode",
           CLUSTERING,
-          choice("periodic", "revision"),
+          choice("periodic", "revision", ""),
           "periodic",
           "Unit of --auto-compaction-retention: periodic (time) or revision (number of revisions).");
   static final Flag<String> INITIAL_CLUSTER =
@@ -173,7 +173,12 @@ final class ClusteringFlags {
       works(
           "advertise-client-urls",
           CLUSTERING,
-          CLIENT_URLS,
+          text -> {
+            if (text.isEmpty()) {
+              throw new UnusableValueException("expected at least one URL");
+            }
+            return CLIENT_URLS.parse(text);
+          },
           "http://localhost:2379",
           "Client URLs that the member publishes. Required when --listen-client-urls is set.");
   static final Flag<Boolean> STRICT_RECONFIG_CHECK =

@@ -13,11 +13,13 @@ import org.jspecify.annotations.Nullable;
 record CommandLine(Map<String, FlagValue> given, boolean help) {
 
   static CommandLine parse(List<String> arguments) {
-    return parse(arguments, FlagTable::find);
+    return parse(arguments, FlagTable::find, false);
   }
 
   /// @param table looks up a flag by name; returns null for an unknown name
-  static CommandLine parse(List<String> arguments, Function<String, @Nullable Flag<?>> table) {
+  /// @param joinsLists whether a repeated list flag adds to its list, as in etcd's proxies
+  static CommandLine parse(
+      List<String> arguments, Function<String, @Nullable Flag<?>> table, boolean joinsLists) {
     var given = new LinkedHashMap<String, FlagValue>();
     int at = 0;
     while (at < arguments.size()) {
@@ -51,6 +53,10 @@ record CommandLine(Map<String, FlagValue> given, boolean help) {
         text = arguments.get(at++);
       } else {
         throw StartFailure.configuration("flag needs an argument: -" + name);
+      }
+      FlagValue earlier = given.get(name);
+      if (joinsLists && earlier != null && flag.type().equals(ValueType.LIST)) {
+        text = earlier.text() + "," + text;
       }
       given.put(name, new FlagValue(text, new FlagValue.Source.CommandLine()));
     }

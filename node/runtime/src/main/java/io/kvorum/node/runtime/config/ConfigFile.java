@@ -7,6 +7,7 @@ import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,6 +25,7 @@ import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.Tag;
 import org.yaml.snakeyaml.representer.Representer;
 import org.yaml.snakeyaml.resolver.Resolver;
 
@@ -129,7 +131,9 @@ final class ConfigFile {
     var texts =
         new Resolver() {
           @Override
-          protected void addImplicitResolvers() {}
+          protected void addImplicitResolvers() {
+            addImplicitResolver(Tag.MERGE, MERGE, "<");
+          }
         };
     var yaml =
         new Yaml(
@@ -180,7 +184,7 @@ final class ConfigFile {
       if (value instanceof Map && FlagTable.find(key) != null) {
         throw failure(key + ": expected a value, not a section");
       }
-      set(key, key, value);
+      set(name, key.replace("snapshot-catch-up-", "snapshot-catchup-"), value);
     } else if (value instanceof Map<?, ?> object) {
       object.forEach((part, its) -> takeNested(key, inner, String.valueOf(part), its));
     } else if (!isUnset(value)) {
@@ -215,10 +219,11 @@ final class ConfigFile {
         value instanceof List<?> list
             ? String.join(",", list.stream().map(String::valueOf).toList())
             : String.valueOf(value);
-    if (!(flag.defaultValue() instanceof String || flag.defaultValue() instanceof List)) {
+    Object example = FlagTable.successor(flag).defaultValue();
+    if (!(example instanceof String || example instanceof List)) {
       text = plain(text);
     }
-    if (flag.defaultValue() instanceof java.time.Duration && text.matches("-?\\d+")) {
+    if (example instanceof Duration && text.matches("-?\\d+")) {
       text += "ns";
     }
     given.put(flagName, new FlagValue(text, new FlagValue.Source.File(path)));
@@ -226,6 +231,9 @@ final class ConfigFile {
 
   /// Normalizes a YAML boolean or number, such as `yes` or `1e3`, to the syntax of flags.
   private static String plain(String text) {
+    if (text.matches("[yYnN]")) {
+      return Boolean.toString(text.equalsIgnoreCase("y"));
+    }
     try {
       return switch (new Yaml(new SafeConstructor(new LoaderOptions())).load(text)) {
         case Boolean truth -> truth.toString();
@@ -253,6 +261,12 @@ final class ConfigFile {
     if (misspelling.isSecuritySetting()) {
       throw failure(what + misspelling.suggestion());
     }
+    if (misspelling.mentionsSecurity()) {
+      throw failure(
+          what
+              + " looks like a setting of TLS or authentication: correct or remove it"
+              + misspelling.suggestion());
+    }
     notices.accept(
         ConfigNotice.warning(
             "configuration file " + path + ": " + what + " is ignored" + misspelling.suggestion()));
@@ -263,7 +277,7 @@ final class ConfigFile {
   }
 
   private static boolean isUnset(@Nullable Object value) {
-    return value == null || value.equals("") || value.equals("~") || value.equals("null");
+    return value == null || (value instanceof String text && text.matches("|~|null|Null|NULL"));
   }
 
   private static List<String> sorted(Map<String, String> keys) {

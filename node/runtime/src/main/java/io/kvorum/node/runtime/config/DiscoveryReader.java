@@ -46,7 +46,8 @@ final class DiscoveryReader {
 
   private void requireOne(Optional<URI> url, List<String> endpoints) {
     var ways = new ArrayList<String>();
-    if (settings.isSet(ClusteringFlags.INITIAL_CLUSTER)) {
+    if (settings.isSet(ClusteringFlags.INITIAL_CLUSTER)
+        && !settings.value(ClusteringFlags.INITIAL_CLUSTER).isEmpty()) {
       ways.add("initial-cluster");
     }
     if (url.isPresent()) {

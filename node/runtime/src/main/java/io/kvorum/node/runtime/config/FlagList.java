@@ -50,7 +50,7 @@ record FlagList(String program, String purpose, List<Flag<?>> flags) {
     }
     var flagsAlone = new ArrayList<>(arguments);
     flagsAlone.remove(command);
-    CommandLine line = CommandLine.parse(flagsAlone, this::find);
+    CommandLine line = CommandLine.parse(flagsAlone, this::find, true);
     return line.help()
         ? new Asked.Help(help())
         : new Asked.Start(ResolvedFlags.gather(line.given(), this::named));

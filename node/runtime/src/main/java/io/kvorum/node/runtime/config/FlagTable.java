@@ -24,9 +24,12 @@ public final class FlagTable {
 
   /// Whether a flag is boolean. A renamed flag has the type of its replacement.
   static boolean isSwitch(Flag<?> flag) {
-    return flag.support() instanceof FlagSupport.Renamed(String to)
-        ? named(to).isSwitch()
-        : flag.isSwitch();
+    return successor(flag).isSwitch();
+  }
+
+  /// The flag that replaced an old name, or else the flag itself.
+  static Flag<?> successor(Flag<?> flag) {
+    return flag.support() instanceof FlagSupport.Renamed(String to) ? named(to) : flag;
   }
 
   static Flag<?> named(String name) {

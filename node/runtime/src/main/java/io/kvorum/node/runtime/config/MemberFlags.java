@@ -9,6 +9,7 @@ import static io.kvorum.node.runtime.config.ValueType.PEER_URLS;
 import static io.kvorum.node.runtime.config.ValueType.SWITCH;
 import static io.kvorum.node.runtime.config.ValueType.TEXT;
 import static io.kvorum.node.runtime.config.ValueType.duration;
+import static io.kvorum.node.runtime.config.ValueType.orDefault;
 import static io.kvorum.node.runtime.config.ValueType.whole;
 
 import java.time.Duration;
@@ -202,7 +203,7 @@ final class MemberFlags {
           noEffect(
               "backend-bbolt-freelist-type",
               MEMBER,
-              ValueType.choice("map", "array"),
+              orDefault(ValueType.choice("map", "array")),
               "map",
               "the state is kept by RocksDB, not bbolt"),
           noEffect(

@@ -11,21 +11,26 @@ import static io.kvorum.node.runtime.config.ValueType.SWITCH;
 import static io.kvorum.node.runtime.config.ValueType.TEXT;
 import static io.kvorum.node.runtime.config.ValueType.choice;
 import static io.kvorum.node.runtime.config.ValueType.duration;
+import static io.kvorum.node.runtime.config.ValueType.orDefault;
 import static io.kvorum.node.runtime.config.ValueType.whole;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 
 /// The flags for metrics, logging and tracing.
 final class MonitoringFlags {
 
   private static final String NO_TRACING = "this release sends no traces";
 
+  private static final ValueType<String> LEVELS =
+      choice("debug", "info", "warn", "error", "dpanic", "panic", "fatal");
+
   static final Flag<String> METRICS =
       works(
           "metrics",
           MONITORING,
-          choice("basic", "extensive"),
+          orDefault(choice("basic", "extensive")),
           "basic",
           "Set of metrics: 'extensive' adds latency histograms of every gRPC method.");
   static final Flag<List<Url>> LISTEN_METRICS_URLS =
@@ -46,19 +51,23 @@ final class MonitoringFlags {
       works(
           "log-level",
           LOGGING,
-          choice("debug", "info", "warn", "error", "dpanic", "panic", "fatal"),
+          orDefault(text -> LEVELS.parse(text.toLowerCase(Locale.ROOT))),
           "info",
           "Minimum log level: debug, info, warn, error, panic or fatal.");
   static final Flag<String> LOG_FORMAT =
       works(
-          "log-format", LOGGING, choice("json", "console"), "json", "Log format: json or console.");
+          "log-format",
+          LOGGING,
+          orDefault(choice("json", "console")),
+          "json",
+          "Log format: json or console.");
   static final Flag<Duration> WARNING_APPLY_DURATION =
       works(
           "warning-apply-duration",
           LOGGING,
           duration(Duration.ZERO),
           "100ms",
-          "Log a warning if applying a batch of entries takes longer than this.");
+          "Log a warning if a read, or applying a batch of entries, takes longer than this.");
 
   static final List<Flag<?>> ALL =
       List.of(
@@ -73,7 +82,7 @@ final class MonitoringFlags {
           noEffect(
               "logger",
               LOGGING,
-              choice("zap", "capnslog"),
+              orDefault(choice("zap", "capnslog")),
               "zap",
               "log lines always have zap's format"),
           LOG_OUTPUTS,

@@ -1,7 +1,9 @@
 package io.kvorum.node.runtime.config;
 
 import static io.kvorum.node.runtime.config.StartFailure.configuration;
+import static java.util.function.Predicate.not;
 
+import io.kvorum.node.net.time.GoDuration;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -162,11 +164,7 @@ public final class NodeConfigReader {
   }
 
   private NodeConfig.Cluster cluster(String name) {
-    if (settings.isSet(MemberFlags.LISTEN_CLIENT_URLS)
-        && !settings.isSet(ClusteringFlags.ADVERTISE_CLIENT_URLS)) {
-      throw configuration(
-          "--advertise-client-urls is required when --listen-client-urls is set explicitly");
-    }
+    requireAdvertisedClientUrls();
     List<Url> peerUrls =
         advertised(ClusteringFlags.INITIAL_ADVERTISE_PEER_URLS, MemberFlags.LISTEN_PEER_URLS);
     List<Url> clientUrls =
@@ -184,6 +182,25 @@ public final class NodeConfigReader {
         settings.value(ClusteringFlags.INITIAL_CLUSTER_TOKEN),
         settings.value(ClusteringFlags.EXPECT_CLUSTER_ID),
         settings.value(StoreFlags.FORCE_NEW_CLUSTER));
+  }
+
+  /// As in etcd, a configuration file may leave them out, and so may a process that can be a proxy.
+  private void requireAdvertisedClientUrls() {
+    if (!settings.isSet(MemberFlags.LISTEN_CLIENT_URLS)
+        || settings.isSet(ClusteringFlags.ADVERTISE_CLIENT_URLS)
+        || proxy().mode() != V2ProxyConfig.Mode.OFF) {
+      return;
+    }
+    boolean mayBecomeProxy =
+        settings.value(ClusteringFlags.DISCOVERY).isPresent() && proxy().fallback();
+    if (!mayBecomeProxy && !settings.isInFile(MemberFlags.LISTEN_CLIENT_URLS)) {
+      throw configuration(
+          "--advertise-client-urls is required when --listen-client-urls is set explicitly");
+    }
+    settings.warn(
+        "advertise-client-urls is not set; the member publishes "
+            + Url.join(
+                advertised(ClusteringFlags.ADVERTISE_CLIENT_URLS, MemberFlags.LISTEN_CLIENT_URLS)));
   }
 
   /// Returns the URLs to advertise. If the flag is unset and the member listens on 0.0.0.0, it
@@ -218,7 +235,12 @@ public final class NodeConfigReader {
   }
 
   private TlsFiles clientTls() {
-    return checked(
+    List<Flag<List<Url>>> listeners =
+        List.of(
+            MemberFlags.LISTEN_CLIENT_URLS,
+            MemberFlags.LISTEN_CLIENT_HTTP_URLS,
+            MonitoringFlags.LISTEN_METRICS_URLS);
+    TlsFiles files =
         new TlsFiles(
             settings.value(SecurityFlags.CERT_FILE),
             settings.value(SecurityFlags.KEY_FILE),
@@ -233,12 +255,16 @@ public final class NodeConfigReader {
             settings.value(SecurityFlags.CIPHER_SUITES),
             settings.value(SecurityFlags.TLS_MIN_VERSION),
             settings.value(SecurityFlags.TLS_MAX_VERSION),
-            selfSignedYears(SecurityFlags.AUTO_TLS, SecurityFlags.CERT_FILE)),
-        "",
-        List.of(
-            MemberFlags.LISTEN_CLIENT_URLS,
-            MemberFlags.LISTEN_CLIENT_HTTP_URLS,
-            MonitoringFlags.LISTEN_METRICS_URLS));
+            selfSignedYears(SecurityFlags.AUTO_TLS, SecurityFlags.CERT_FILE));
+    // Templates often name the files whether or not TLS is on, and etcd does not read them then.
+    if (listeners.stream().flatMap(flag -> settings.value(flag).stream()).noneMatch(Url::secure)
+        && !(files.certificate().isEmpty() && files.key().isEmpty())) {
+      settings.warn(
+          "--cert-file and --key-file are ignored: no client URL uses https, so clients are"
+              + " served without TLS and without certificates");
+      return checked(files.withPair("", ""), "", listeners);
+    }
+    return checked(files, "", listeners);
   }
 
   private TlsFiles peerTls() {
@@ -308,11 +334,10 @@ public final class NodeConfigReader {
   }
 
   private List<String> logOutputs() {
-    List<String> outputs = settings.value(MonitoringFlags.LOG_OUTPUTS);
-    if (outputs.isEmpty() || outputs.contains("")) {
-      throw configuration(
-          settings.subject(MonitoringFlags.LOG_OUTPUTS)
-              + " has an empty entry: expected default, stderr, stdout, or paths of files");
+    List<String> outputs =
+        settings.value(MonitoringFlags.LOG_OUTPUTS).stream().filter(not(String::isEmpty)).toList();
+    if (outputs.isEmpty()) {
+      return MonitoringFlags.LOG_OUTPUTS.defaultValue();
     }
     if (outputs.contains("default") && outputs.size() > 1) {
       throw configuration(
@@ -379,30 +404,42 @@ public final class NodeConfigReader {
         settings.value(StoreFlags.CORRUPT_CHECK_TIME));
   }
 
-  /// A bare number means hours, or revisions; 0 keeps everything.
+  /// A bare number means hours, or revisions. 0 keeps everything.
   private Retention retention() {
     String text = settings.value(ClusteringFlags.AUTO_COMPACTION_RETENTION);
+    String subject = settings.subject(ClusteringFlags.AUTO_COMPACTION_RETENTION);
     boolean byRevision = settings.value(ClusteringFlags.AUTO_COMPACTION_MODE).equals("revision");
+    if (text.matches("([+-]?0+)?")) {
+      return new Retention.Everything();
+    }
+    if (text.matches(byRevision ? "\\+?\\d{1,18}" : "\\+?\\d{1,6}")) {
+      long count = Long.parseLong(text);
+      return byRevision
+          ? new Retention.Revisions(count)
+          : new Retention.Period(Duration.ofHours(count));
+    }
+    Duration period;
     try {
-      if (byRevision) {
-        long count = ValueType.whole(0, Long.MAX_VALUE).parse(text);
-        return count == 0 ? new Retention.Everything() : new Retention.Revisions(count);
-      }
-      Duration period =
-          text.matches("\\d{1,6}")
-              ? Duration.ofHours(Long.parseLong(text))
-              : ValueType.duration(Duration.ZERO).parse(text);
-      return period.isZero() ? new Retention.Everything() : new Retention.Period(period);
-    } catch (IllegalArgumentException e) {
+      period = GoDuration.parse(text.matches("-\\d+") ? text + "h" : text);
+    } catch (IllegalArgumentException _) {
       throw configuration(
-          "invalid value \"%s\" for %s: %s%s"
+          "invalid value \"%s\" for %s: expected %s"
               .formatted(
                   text,
-                  settings.subject(ClusteringFlags.AUTO_COMPACTION_RETENTION),
-                  e.getMessage(),
+                  subject,
                   byRevision
-                      ? " (the number of revisions to keep)"
-                      : ", or a whole number of hours"));
+                      ? "a number of revisions"
+                      : "a duration such as 500ms, 5s or 1h30m, or a whole number of hours"));
     }
+    if (period.isPositive() && !byRevision) {
+      return new Retention.Period(period);
+    }
+    // In revision mode etcd keeps as many revisions as the duration has nanoseconds.
+    if (!period.isZero()) {
+      settings.warn(
+          "auto compaction is off: %s is %s, but must be a positive %s"
+              .formatted(subject, text, byRevision ? "number of revisions" : "duration"));
+    }
+    return new Retention.Everything();
   }
 }

@@ -51,6 +51,7 @@ final class ResolvedFlags {
       settings.given.putAll(commandLine);
     }
     settings.moveOldNames();
+    settings.replaceUnusableValues();
     settings.checkFlagSupport();
     settings.checkFeatureGates();
     return settings;
@@ -70,6 +71,16 @@ final class ResolvedFlags {
 
   boolean isSet(Flag<?> flag) {
     return given.containsKey(flag.name());
+  }
+
+  /// Whether the configuration file is the source of the flag's value.
+  boolean isInFile(Flag<?> flag) {
+    FlagValue text = given.get(flag.name());
+    return text != null && text.source() instanceof FlagValue.Source.File;
+  }
+
+  void warn(String text) {
+    notices.add(ConfigNotice.warning(text));
   }
 
   /// Names the flag for a message, in the form that the user set it.
@@ -164,6 +175,39 @@ final class ResolvedFlags {
             ConfigNotice.warning(text.subject(flag) + " is deprecated, use --" + to + " instead"));
       }
     }
+  }
+
+  /// etcd starts with numbers of any size, and with many empty or unknown words. Kvorum's own flags
+  /// have no such history, and protect data.
+  private void replaceUnusableValues() {
+    for (var entry : List.copyOf(given.entrySet())) {
+      Flag<?> flag = FlagTable.named(entry.getKey());
+      if (flag.group() != FlagGroup.KVORUM) {
+        replaceIfUnusable(flag, entry.getValue());
+      }
+    }
+  }
+
+  private void replaceIfUnusable(Flag<?> flag, FlagValue value) {
+    try {
+      var _ = flag.parse(value.text());
+    } catch (UnusableValueException e) {
+      replace(flag, value, e.nearest().orElse(flag.defaultText()), e);
+    } catch (IllegalArgumentException e) {
+      // A variable such as ETCD_SNAPSHOT may be meant for another program. On the command line,
+      // the value may be the next flag.
+      if (flag.support() instanceof FlagSupport.NoEffect
+          && (flag.isSwitch() || !(value.source() instanceof FlagValue.Source.CommandLine))) {
+        replace(flag, value, flag.defaultText(), e);
+      }
+    }
+  }
+
+  private void replace(Flag<?> flag, FlagValue value, String text, IllegalArgumentException why) {
+    given.put(flag.name(), new FlagValue(text, value.source()));
+    notices.add(
+        ConfigNotice.warning(
+            "%s; using \"%s\"".formatted(invalid(flag, value, why).getMessage(), text)));
   }
 
   private void checkFlagSupport() {

@@ -8,6 +8,7 @@ import static io.kvorum.node.runtime.config.ValueType.LIST;
 import static io.kvorum.node.runtime.config.ValueType.SWITCH;
 import static io.kvorum.node.runtime.config.ValueType.TEXT;
 import static io.kvorum.node.runtime.config.ValueType.choice;
+import static io.kvorum.node.runtime.config.ValueType.orDefault;
 import static io.kvorum.node.runtime.config.ValueType.whole;
 
 import java.util.List;
@@ -141,7 +142,7 @@ final class SecurityFlags {
       works(
           "tls-min-version",
           SECURITY,
-          choice("TLS1.2", "TLS1.3"),
+          choice("", "TLS1.2", "TLS1.3"),
           "TLS1.2",
           "Minimum TLS version: TLS1.2 or TLS1.3.");
   static final Flag<String> TLS_MAX_VERSION =
@@ -178,7 +179,7 @@ final class SecurityFlags {
       works(
           "bcrypt-cost",
           AUTH,
-          whole(4, 31),
+          orDefault(whole(4, 31)),
           "10",
           "Cost of the bcrypt password hash. Each step doubles the work.");
   static final Flag<Long> AUTH_TOKEN_TTL =

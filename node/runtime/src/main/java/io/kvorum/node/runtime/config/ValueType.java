@@ -1,12 +1,17 @@
 package io.kvorum.node.runtime.config;
 
 import io.kvorum.node.net.time.GoDuration;
+import java.math.BigInteger;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /// Parses a flag's text into its value.
 @FunctionalInterface
@@ -73,41 +78,85 @@ interface ValueType<T> {
         }
       };
 
+  /// A whole number. A value above the range is replaced by `max`. A value below it is replaced by
+  /// 0 if that is the minimum, and otherwise by the default.
   static ValueType<Long> whole(long min, long max) {
+    String expected =
+        "expected a whole number"
+            + (max == Long.MAX_VALUE
+                ? min == Long.MIN_VALUE ? "" : " of at least " + min
+                : " from " + min + " to " + max);
     return text -> {
-      try {
-        long value = Long.parseLong(text);
-        if (value >= min && value <= max) {
-          return value;
-        }
-      } catch (NumberFormatException _) {
-        // Reported below, with the range.
+      BigInteger value = goInteger(text).orElseThrow(() -> new IllegalArgumentException(expected));
+      if (value.compareTo(BigInteger.valueOf(max)) > 0) {
+        throw new UnusableValueException(expected, Long.toString(max));
       }
-      throw new IllegalArgumentException(
-          "expected a whole number "
-              + (max == Long.MAX_VALUE
-                  ? min == Long.MIN_VALUE ? "" : "of at least " + min
-                  : "from " + min + " to " + max));
+      if (value.compareTo(BigInteger.valueOf(min)) < 0) {
+        throw new UnusableValueException(expected, min == 0 ? "0" : "");
+      }
+      return value.longValueExact();
     };
   }
 
+  /// Go's flags take integer literals: `0x1F`, `0b11`, octal `017` or `0o17`, and `1_000`.
+  private static Optional<BigInteger> goInteger(String text) {
+    Matcher literal =
+        Pattern.compile("([+-]?)(0[xob]?_?)?(\\p{XDigit}++(?:_\\p{XDigit}++)*+)")
+            .matcher(text.toLowerCase(Locale.ROOT));
+    if (!literal.matches()) {
+      return Optional.empty();
+    }
+    int radix =
+        switch (Objects.requireNonNullElse(literal.group(2), "").replace("_", "")) {
+          case "" -> 10;
+          case "0x" -> 16;
+          case "0b" -> 2;
+          case String _ -> 8;
+        };
+    try {
+      return Optional.of(
+          new BigInteger(literal.group(1) + literal.group(3).replace("_", ""), radix));
+    } catch (NumberFormatException _) {
+      return Optional.empty();
+    }
+  }
+
+  /// A duration. A value below `min` is replaced by 0 if that is the minimum, and otherwise by the
+  /// default.
   static ValueType<Duration> duration(Duration min) {
+    String expected =
+        "expected a duration such as 500ms, 5s or 1h30m"
+            + (min.isZero()
+                ? ""
+                : min.toSeconds() > 0
+                    ? ", at least " + min.toSeconds() + "s"
+                    : ", at least " + min.toMillis() + "ms");
+    return text -> {
+      Duration value;
+      try {
+        value = GoDuration.parse(text);
+      } catch (IllegalArgumentException e) {
+        throw new IllegalArgumentException(expected, e);
+      }
+      if (value.compareTo(min) < 0) {
+        throw new UnusableValueException(expected, min.isZero() ? "0" : "");
+      }
+      return value;
+    };
+  }
+
+  /// A value for which the default is a safe replacement. A text that starts with a dash stays an
+  /// error: it is probably the next flag, behind a missing value.
+  static <T> ValueType<T> orDefault(ValueType<T> type) {
     return text -> {
       try {
-        Duration value = GoDuration.parse(text);
-        if (value.compareTo(min) >= 0) {
-          return value;
+        return type.parse(text);
+      } catch (IllegalArgumentException e) {
+        if (text.matches("--?[a-z].*")) {
+          throw e;
         }
-      } catch (IllegalArgumentException _) {
-        // Reported below, with an example.
+        throw new UnusableValueException(String.valueOf(e.getMessage()));
       }
-      throw new IllegalArgumentException(
-          "expected a duration such as 500ms, 5s or 1h30m"
-              + (min.isZero()
-                  ? ""
-                  : min.toSeconds() > 0
-                      ? ", at least " + min.toSeconds() + "s"
-                      : ", at least " + min.toMillis() + "ms"));
     };
   }
 

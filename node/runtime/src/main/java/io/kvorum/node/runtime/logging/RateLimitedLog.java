@@ -1,6 +1,8 @@
 package io.kvorum.node.runtime.logging;
 
 import org.slf4j.Logger;
+import org.slf4j.spi.LoggingEventBuilder;
+import org.slf4j.spi.NOPLoggingEventBuilder;
 
 /// Rate-limits warnings that remote callers can trigger. It writes a fixed number per ten seconds,
 /// and the next line says how many were suppressed.
@@ -20,12 +22,30 @@ public final class RateLimitedLog {
   }
 
   /// @param maxLines the limit per ten seconds
-  RateLimitedLog(Logger log, int maxLines) {
+  public RateLimitedLog(Logger log, int maxLines) {
     this.log = log;
     this.maxLines = maxLines;
   }
 
   public synchronized void warn(String text) {
+    if (admit()) {
+      log.warn(leftOut == 0 ? "{}" : "{}, and {} more like this", text, leftOut);
+      leftOut = 0;
+    }
+  }
+
+  /// Starts a warning with fields. Above the limit, the result writes nothing.
+  public synchronized LoggingEventBuilder atWarn() {
+    if (!admit()) {
+      return NOPLoggingEventBuilder.singleton();
+    }
+    LoggingEventBuilder line =
+        leftOut == 0 ? log.atWarn() : log.atWarn().addKeyValue("lines-left-out", leftOut);
+    leftOut = 0;
+    return line;
+  }
+
+  private boolean admit() {
     long now = System.nanoTime();
     if (now - periodNanos >= PERIOD_NANOS) {
       periodNanos = now;
@@ -33,10 +53,9 @@ public final class RateLimitedLog {
     }
     if (lines == maxLines) {
       leftOut++;
-      return;
+      return false;
     }
     lines++;
-    log.warn(leftOut == 0 ? "{}" : "{}, and {} more like this", text, leftOut);
-    leftOut = 0;
+    return true;
   }
 }

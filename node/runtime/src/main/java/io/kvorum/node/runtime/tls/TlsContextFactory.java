@@ -129,7 +129,7 @@ final class TlsContextFactory {
 
   private List<String> versions() {
     var versions = new ArrayList<String>();
-    if (files.minVersion().equals("TLS1.2")) {
+    if (!files.minVersion().equals("TLS1.3")) {
       versions.add("TLSv1.2");
     }
     if (!files.maxVersion().equals("TLS1.2")) {

@@ -7,6 +7,7 @@ import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Golden;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -50,8 +51,12 @@ final class TlsFilesGoldenTest {
   }
 
   private static String run(Golden.Case command) {
-    List<String> flags =
-        command.args().stream().map(flag -> flag.replace("=@", "=" + folder + "/")).toList();
+    var flags = new ArrayList<String>();
+    command.args().forEach(flag -> flags.add(flag.replace("=@", "=" + folder + "/")));
+    if (flags.stream().anyMatch(flag -> flag.startsWith("--cert-file"))) {
+      // The certificate is read only if a URL needs it.
+      flags.add("--listen-metrics-urls=https://127.0.0.1:2381");
+    }
     try {
       NodeConfig config =
           ((NodeConfigReader.Request.Run) NodeConfigReader.read(flags, Map.of(), () -> ""))

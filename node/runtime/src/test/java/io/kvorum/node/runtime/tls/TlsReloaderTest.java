@@ -31,6 +31,7 @@ final class TlsReloaderTest {
         ((NodeConfigReader.Request.Run)
                 NodeConfigReader.read(
                     List.of(
+                        "--listen-metrics-urls=https://127.0.0.1:2381",
                         "--cert-file=" + certificates.file("server.crt"),
                         "--key-file=" + certificates.file("server.key"),
                         "--client-crl-file=" + certificates.file("revoked.crl")),

@@ -11,6 +11,7 @@ import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.MemberCounters;
 import java.util.List;
+import java.util.function.Supplier;
 
 /// The member as the gRPC services use it. Its methods can be called from any thread and never
 /// block.
@@ -78,4 +79,7 @@ public interface Backend {
   LocalStatus.Summary currentStatus();
 
   MemberCounters counters();
+
+  /// Reports how long a read of keys took, so that a slow one is logged.
+  void readServed(long nanos, Supplier<String> request);
 }

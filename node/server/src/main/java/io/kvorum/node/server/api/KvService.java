@@ -1,5 +1,7 @@
 package io.kvorum.node.server.api;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -34,6 +36,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Handlers run on the event loop. They validate the request, submit it and return.
 public final class KvService extends KVGrpc.KVImplBase {
+  private static final int MAX_LOGGED_KEY_BYTES = 256;
+
   private final Backend backend;
   private final Admission admission;
   private final int maxTxnOperations;
@@ -87,7 +91,9 @@ public final class KvService extends KVGrpc.KVImplBase {
           @Override
           protected void respond(RangeResponse response) {
             super.respond(response);
-            backend.counters().rangesAnswered.took(System.nanoTime() - beganNanos);
+            long nanos = System.nanoTime() - beganNanos;
+            backend.counters().rangesAnswered.took(nanos);
+            backend.readServed(nanos, () -> describe(request));
           }
 
           @Override
@@ -122,6 +128,17 @@ public final class KvService extends KVGrpc.KVImplBase {
                 query,
                 request.getSerializable(),
                 (ServerCallStreamObserver<RangeStreamResponse>) client));
+  }
+
+  /// The range in the notation of etcd's log.
+  private static String describe(RangeRequest request) {
+    return "key:\"%s\" range_end:\"%s\" limit:%d"
+        .formatted(
+            printable(request.getKey()), printable(request.getRangeEnd()), request.getLimit());
+  }
+
+  private static String printable(ByteString key) {
+    return TextFormat.escapeBytes(key.substring(0, Math.min(key.size(), MAX_LOGGED_KEY_BYTES)));
   }
 
   /// Returns the query, or empty if the request was rejected and the client has its error.
@@ -238,6 +255,12 @@ public final class KvService extends KVGrpc.KVImplBase {
           @Override
           protected Outcome read(ReadView view, ResponseBudget room) {
             return view.txn(txn, backend.pageCounts(), room);
+          }
+
+          @Override
+          protected void respond(TxnResponse response) {
+            super.respond(response);
+            backend.readServed(System.nanoTime() - beganNanos, () -> "read-only transaction");
           }
 
           @Override

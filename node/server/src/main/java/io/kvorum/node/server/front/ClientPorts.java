@@ -79,6 +79,9 @@ public final class ClientPorts implements ClientFront {
     metrics.observe(status);
     HttpPages pages = new MemberPages(status, metrics, metrics, new MemberPages.Scope.Metrics());
     listen(config.listen().metricsUrls(), new Ports.Content(List.of(), pages));
+    for (Url url : config.listen().metricsUrls()) {
+      LOG.atInfo().addKeyValue("address", url).log("serving metrics");
+    }
   }
 
   @Override

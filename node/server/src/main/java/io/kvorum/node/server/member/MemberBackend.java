@@ -22,6 +22,7 @@ import io.kvorum.node.server.api.ResponseMemory;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.snapshot.StateHolder;
 import io.kvorum.node.server.stage.LatestView;
+import io.kvorum.node.server.stage.MemberEvents;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.stage.RaftStage;
 import io.kvorum.node.server.stage.StateWaiters;
@@ -68,7 +69,8 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
       RequestIds ids,
       Executor slowReaders,
       Supplier<Cluster> cluster,
-      LongSupplier appliedIndex) {}
+      LongSupplier appliedIndex,
+      MemberEvents events) {}
 
   MemberBackend(MemberConfig config, Parts parts) {
     this.config = config;
@@ -105,6 +107,11 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
 
   void drain() {
     draining = true;
+  }
+
+  @Override
+  public void readServed(long nanos, Supplier<String> request) {
+    parts.events().readServed(nanos, request);
   }
 
   @Override

@@ -166,7 +166,8 @@ final class MemberParts {
                 ids,
                 slowReaders,
                 this::cluster,
-                this::appliedIndex));
+                this::appliedIndex,
+                events));
     long fragmentBytes = config.limits().maxRequestBytes() + (long) FRAGMENT_OVERHEAD_BYTES;
     hub =
         new WatchHub(

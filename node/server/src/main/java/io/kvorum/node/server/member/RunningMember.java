@@ -198,6 +198,7 @@ public final class RunningMember implements Member {
       if (leads && leading != leadership.term()) {
         parts.backend.counters().leaderChanges.increment();
         leading = leadership.term();
+        LOG.info("{} became leader at term {}", self, leading);
         parts.lessor.lead(leadership.term(), System.nanoTime());
       } else if (!leads && leading != 0) {
         leading = 0;
@@ -223,6 +224,9 @@ public final class RunningMember implements Member {
 
     @Override
     public void published() {
+      LOG.atInfo()
+          .addKeyValue("local-member-id", self)
+          .log("published local member to cluster through raft");
       parts.comparison.beforeServing(RunningMember.this::openFront);
     }
 
@@ -278,15 +282,25 @@ public final class RunningMember implements Member {
 
   /// Transfers leadership before the stop, so that clients hardly notice.
   private void handOver() {
+    if (parts.backend.leader().memberId() != self.value()) {
+      return;
+    }
+    if (parts.cluster().membership().voters().size() == 1) {
+      LOG.info("skipped leadership transfer for single voting member cluster");
+      return;
+    }
+    LOG.info("leadership transfer starting");
     parts.raftStage.post(Replica::maybeHandOver);
     long electionMillis = (long) config.timing().electionTicks() * config.timing().tickMillis();
     long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(electionMillis);
-    boolean others = parts.cluster().membership().voters().size() > 1;
-    while (others
-        && parts.backend.leader().memberId() == self.value()
-        && System.nanoTime() < deadline) {
+    while (parts.backend.leader().memberId() == self.value()) {
+      if (System.nanoTime() - deadline >= 0) {
+        LOG.warn("leadership transfer failed");
+        return;
+      }
       sleepShortly();
     }
+    LOG.info("leadership transfer finished");
   }
 
   private static void sleepShortly() {

@@ -193,7 +193,7 @@ final class PeerLink {
         openedNanos = System.nanoTime();
         announced = true;
         loggedFailure = "";
-        LOG.info("connected to member {}", peer);
+        LOG.atInfo().addKeyValue("peer-id", peer).log("peer became active");
         owner.connected(peer, control.keepsTerms() && bulk.keepsTerms());
       }
     }
@@ -209,7 +209,10 @@ final class PeerLink {
         logOnce(status);
       }
       if (announced) {
-        LOG.warn("lost the connection to member {}: {}", peer, status.getDescription());
+        LOG.atWarn()
+            .addKeyValue("peer-id", peer)
+            .addKeyValue("error", status.getDescription())
+            .log("peer became inactive (message send to peer failed)");
         announced = false;
         owner.disconnected(peer);
       }

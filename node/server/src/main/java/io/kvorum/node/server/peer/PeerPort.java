@@ -26,6 +26,7 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -34,12 +35,16 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// The port for other members, and the event loop that carries peer traffic.
 ///
 /// The members of a new cluster first ask each other whether it already exists. Each opens its port
 /// before it asks, or all would wait for one another. Other members open it once they run.
 public final class PeerPort implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerPort.class);
+
   private static final long CLOSE_TIMEOUT_MILLIS = 2_000;
 
   /// Peers ping idle connections this often at most.
@@ -100,6 +105,13 @@ public final class PeerPort implements AutoCloseable {
       } catch (IOException e) {
         throw StartFailure.cannotListen("the peer address " + config.listen(), e);
       }
+      logAddresses("serving peer traffic");
+    }
+  }
+
+  private void logAddresses(String message) {
+    for (InetSocketAddress address : config.listen()) {
+      LOG.atInfo().addKeyValue("address", NetUtil.toSocketAddressString(address)).log(message);
     }
   }
 
@@ -172,10 +184,11 @@ public final class PeerPort implements AutoCloseable {
   /// Closes the port but keeps the event loop running.
   synchronized void stopListening() {
     Server open = server;
-    if (open == null) {
+    if (open == null || open.isShutdown()) {
       return;
     }
     open.shutdownNow();
+    logAddresses("stopped serving peer traffic");
     try {
       open.awaitTermination(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException interrupted) {

@@ -1,5 +1,7 @@
 package io.kvorum.node.server.stage;
 
+import java.util.function.Supplier;
+
 /// What a member reports to its process. The stages call it, so its methods must not block.
 public interface MemberEvents {
   /// The log and state exist on disk, and the member has not contacted any peer. Called once,
@@ -11,6 +13,11 @@ public interface MemberEvents {
 
   /// One batch of committed entries was applied.
   void batchApplied(int entries, long nanos);
+
+  /// A read of keys was answered, this long after it arrived. Called from any thread.
+  ///
+  /// @param request describes the read for the log
+  void readServed(long nanos, Supplier<String> request);
 
   /// The member must stop. The process closes it and exits with the reason's code. Called once.
   void stopping(StopReason reason);
