@@ -29,6 +29,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
@@ -245,13 +246,13 @@ final class FlagHabitsTest {
   }
 
   /// Ignores the order and the repetition of URLs, and the notation of durations.
-  private static String comparable(Object value) {
+  private static String comparable(@Nullable Object value) {
     if (value instanceof List<?> urls) {
       var texts = new TreeSet<String>();
       urls.forEach(url -> texts.add(url.toString().toLowerCase(Locale.ROOT)));
       return texts.toString();
     }
-    String text = value.toString();
+    String text = String.valueOf(value);
     return text.matches("\\d[\\d.hm]*m?s") ? GoDuration.parse(text).toString() : text;
   }
 }
