@@ -6,8 +6,8 @@ import io.kvorum.node.net.time.GoDuration;
 import io.kvorum.node.runtime.config.SettingVariants.Channel;
 import io.kvorum.node.runtime.config.SettingVariants.Variant;
 import io.kvorum.node.runtime.tls.NodeTls;
+import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.Seeds;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.channel.unix.Socket;
@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,6 +25,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
@@ -40,7 +42,7 @@ import org.yaml.snakeyaml.Yaml;
 /// A normal run tries a sample. `-Dvariants=all` tries every variant.
 final class FlagHabitsTest {
 
-  private static final int SAMPLE = 150;
+  private static final int SAMPLE = Effort.choose(150, 400);
   private static final Duration BOUND = Duration.ofMinutes(2);
 
   /// The differences that docs/use/compatibility.md lists under "Flags".
@@ -73,20 +75,17 @@ final class FlagHabitsTest {
   void settingsThatEtcdStartsWith_haveTheSameEffect() throws IOException {
     Program.needs("etcd");
     Epoll.ensureAvailability();
-    List<Variant> variants = SettingVariants.of(flagsOfEtcd());
+    var variants = new ArrayList<>(SettingVariants.of(flagsOfEtcd()));
     assertThat(variants).hasSizeGreaterThan(1_000);
-    if ("all".equals(System.getProperty("variants"))) {
-      var differences = new ArrayList<String>();
-      for (Variant variant : variants) {
-        differences.addAll(differences(variant));
-      }
-      assertThat(differences).isEmpty();
-    } else {
-      Seeds.forEach(
-          SAMPLE,
-          random ->
-              assertThat(differences(variants.get(random.nextInt(variants.size())))).isEmpty());
+    if (!"all".equals(System.getProperty("variants"))) {
+      Collections.shuffle(variants, new SplittableRandom(1));
+      variants.subList(SAMPLE, variants.size()).clear();
     }
+    var differences = new ArrayList<String>();
+    for (Variant variant : variants) {
+      differences.addAll(differences(variant));
+    }
+    assertThat(differences).isEmpty();
   }
 
   private static Set<String> flagsOfEtcd() {

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.config.TlsFiles;
 import io.kvorum.testkit.Certificates;
+import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.Seeds;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslHandler;
@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class KeyPairHabitsTest {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
-  private static final int VARIANTS = 60;
+  private static final int VARIANTS = Effort.choose(50, 100);
 
   /// A handshake has fewer flights than this.
   private static final int MAX_FLIGHTS = 10;
@@ -102,19 +103,16 @@ final class KeyPairHabitsTest {
     write(new Variant("rsa2048", "", "middle", Layout.PLAIN, ""), address);
     try (Program etcd = etcd(address).start()) {
       etcd.awaitLine("ready to serve client requests", BOUND);
-      Seeds.forEach(
-          1,
-          random -> {
-            var failures = new ArrayList<String>();
-            for (int i = 0; i < VARIANTS; i++) {
-              Variant variant = variant(random);
-              write(variant, address);
-              Program.Result put = etcdctl(address).run(BOUND);
-              assertThat(put.output()).as("%s: %s", variant, put.errors()).isEqualTo("OK\n");
-              handshakeFailures(variant, address).forEach(f -> failures.add(variant + ": " + f));
-            }
-            assertThat(failures).isEmpty();
-          });
+      var random = new SplittableRandom(1);
+      var failures = new ArrayList<String>();
+      for (int i = 0; i < VARIANTS; i++) {
+        Variant variant = variant(random);
+        write(variant, address);
+        Program.Result put = etcdctl(address).run(BOUND);
+        assertThat(put.output()).as("%s: %s", variant, put.errors()).isEqualTo("OK\n");
+        handshakeFailures(variant, address).forEach(f -> failures.add(variant + ": " + f));
+      }
+      assertThat(failures).isEmpty();
     }
   }
 
