@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.StoreMember;
+import io.kvorum.node.net.dns.Hosts;
 import io.kvorum.operator.plan.ClusterRecord;
 import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.MemberListEntry;
@@ -20,6 +21,7 @@ import io.kvorum.operator.store.MemberEndpoint;
 import io.kvorum.operator.store.MemberReply;
 import io.kvorum.operator.store.StoreException;
 import io.kvorum.operator.tls.Secrets;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -157,11 +159,12 @@ public final class MemberCalls implements MemberStatusSource {
 
   private MemberHealth healthAt(ClusterSettings settings, ClusterRecord clusterRecord, URI url) {
     boolean https = "https".equals(url.getScheme());
+    InetSocketAddress place = Hosts.place(url);
     var endpoint =
         new MemberEndpoint(
-            Objects.requireNonNullElse(url.getHost(), ""),
-            url.getPort(),
-            Objects.requireNonNullElse(url.getHost(), ""),
+            place.getHostString(),
+            place.getPort(),
+            place.getHostString(),
             https
                 ? new Secrets(client, settings).read(Plane.CLIENT.bundle(settings.naming()))
                 : null);

@@ -11,6 +11,7 @@ import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
+import io.kvorum.node.net.dns.Hosts;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
@@ -28,7 +29,6 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -235,7 +235,7 @@ public final class AdminClient implements AutoCloseable {
 
   private ManagedChannel dial(MemberEndpoint endpoint) {
     NettyChannelBuilder builder =
-        NettyChannelBuilder.forAddress(new InetSocketAddress(endpoint.address(), endpoint.port()))
+        NettyChannelBuilder.forTarget(Hosts.target(endpoint.address(), endpoint.port()))
             .eventLoopGroup(loop)
             .channelType(NioSocketChannel.class)
             .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)

@@ -93,6 +93,16 @@ final class AdminClientTest {
     }
   }
 
+  /// A member that the operator did not create may advertise such a name.
+  @Test
+  void hostWithAnUnderscore_isLookedUp() {
+    try (var stores = new AdminClient()) {
+      var endpoint = new MemberEndpoint("etcd_1.invalid", 2379, "etcd_1.invalid", null);
+      assertThat(stores.statuses(Map.of("other", endpoint)).get("other"))
+          .isInstanceOf(StatusOutcome.Silent.class);
+    }
+  }
+
   @Test
   void refusal_isToldInTheStoresWords() throws IOException {
     Server member = member();

@@ -2,12 +2,15 @@ package io.kvorum.suite.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +47,56 @@ final class HabitsTest {
         assertThat(client.awaitExit(BOUND)).as("curl's exit code").isNotZero();
       }
     }
+  }
+
+  /// The JDK rejects these names in URLs, and in the TLS handshakes of clients that send them.
+  @Test
+  void unusualHostNames_workWithTls() throws Exception {
+    List<String> names =
+        List.of("etcd_1", "etcd_1.app_net.internal", "etcd.1", "etcd-.a", "etcd.a.");
+    var certificates = new Certificates(folder);
+    certificates.issue(
+        "server", "DNS:etcd_1,DNS:etcd_1.app_net.internal,DNS:etcd.1,DNS:etcd-.a,DNS:etcd.a");
+    String authority = certificates.file("ca.crt");
+    try (var cluster = new MemberCluster(Product.KVORUM, folder, 1)) {
+      MemberProcess member = cluster.member(0);
+      cluster.start(
+          "--enable-v2",
+          "--listen-client-urls=http://%s,https://%1$s".formatted(member.endpoint()),
+          "--cert-file=" + certificates.file("server.crt"),
+          "--key-file=" + certificates.file("server.key"));
+      List<String> urls = names.stream().map(name -> "https://" + name + ":2379").toList();
+      for (String url : urls) {
+        String route = "::" + member.address() + ":";
+        assertThat(
+                output("curl", "-s", "--cacert", authority, "--connect-to", route, url + "/livez"))
+            .as(url)
+            .isEqualTo("ok\n");
+      }
+      Path hosts = folder.resolve("hosts");
+      Files.writeString(hosts, member.address() + " other_1 " + String.join(" ", names) + "\n");
+      Program.Result health =
+          ctl(hosts)
+              .with("--cacert=" + authority, "--dial-timeout=1m", "--command-timeout=1m")
+              .with("--endpoints=" + String.join(",", urls), "endpoint", "health")
+              .run(BOUND);
+      assertThat(health.exitCode()).as(health.errors()).isZero();
+      Program.Result set = setByV2(ctl(hosts), authority, urls.getFirst());
+      assertThat(set.output()).as(set.errors()).isEqualTo("b\n");
+      assertThat(setByV2(ctl(hosts), authority, "https://other_1:2379").errors())
+          .contains(" is not for ");
+    }
+  }
+
+  private static Program.Launch ctl(Path hosts) {
+    return Program.kvorum("ctl").environment("JDK_JAVA_OPTIONS", "-Djdk.net.hosts.file=" + hosts);
+  }
+
+  private static Program.Result setByV2(Program.Launch ctl, String authority, String url) {
+    return ctl.environment("ETCDCTL_API", "2")
+        .with("--ca-file=" + authority, "--no-sync", "--timeout=1m", "--total-timeout=1m")
+        .with("--endpoints=" + url, "set", "a", "b")
+        .run(BOUND);
   }
 
   /// Services have the locale C. A locale that is not installed, as in many containers, acts like

@@ -12,6 +12,7 @@ import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
 import io.kvorum.node.net.tls.Pem;
+import io.kvorum.node.net.tls.ServerNames;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
@@ -130,6 +131,7 @@ public final class DiscoveryCommand {
       if (!secure) {
         return HttpServer.create(address, BACKLOG);
       }
+      ServerNames.ignore();
       HttpsServer server = HttpsServer.create(address, BACKLOG);
       server.setHttpsConfigurator(
           new HttpsConfigurator(tls(flags.text("cert-file"), flags.text("key-file"))));

@@ -9,6 +9,8 @@ import io.grpc.SynchronizationContext;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,12 +107,17 @@ public final class HostNameResolver extends NameResolver {
     listener = null;
   }
 
-  /// Returns `host:port`. A name with an underscore gets no port: gRPC would treat the port as part
-  /// of the name, and no certificate would match.
-  private static String authority(InetSocketAddress host) {
+  /// Returns `host:port`. A name that [URI] rejects, such as `etcd_1` or `etcd.1`, gets no port:
+  /// gRPC would treat the port as part of the name, and no certificate would match.
+  static String authority(InetSocketAddress host) {
     String name = host.getHostString();
-    return name.indexOf('_') >= 0
-        ? name
-        : (name.indexOf(':') >= 0 ? "[" + name + "]" : name) + ":" + host.getPort();
+    if (name.indexOf(':') >= 0) {
+      return (name.startsWith("[") ? name : "[" + name + "]") + ":" + host.getPort();
+    }
+    try {
+      return new URI(null, null, name, host.getPort(), null, null, null).getRawAuthority();
+    } catch (URISyntaxException _) {
+      return name;
+    }
   }
 }

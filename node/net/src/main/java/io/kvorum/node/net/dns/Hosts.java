@@ -44,27 +44,39 @@ public final class Hosts extends NameResolverProvider {
     if (url.getHost() != null || url.getRawAuthority() == null) {
       return url;
     }
-    String host;
+    InetSocketAddress name = place(url);
+    InetAddress address;
     try {
-      host = InetAddress.getByName(place(url).getHostString()).getHostAddress();
+      address = InetAddress.getByName(name.getHostString());
     } catch (UnknownHostException e) {
       throw new ConnectException(e.getMessage());
     }
+    ReplacedNames.add(name, new InetSocketAddress(address, name.getPort()));
+    String host = address.getHostAddress();
     return URI.create(
         url.toString()
-            .replaceFirst("//[^:/?#]*", "//" + (host.indexOf(':') < 0 ? host : "[" + host + "]")));
+            .replaceFirst(
+                "//([^/?#]*@)?[^:/?#]*",
+                "//$1" + (host.indexOf(':') < 0 ? host : "[" + host + "]")));
   }
 
   /// Returns the unresolved host and port of an `http` or `https` URL.
+  ///
+  /// @throws IllegalArgumentException if it has no host or an invalid port
   public static InetSocketAddress place(URI url) {
     int usual = "https".equals(url.getScheme()) ? 443 : 80;
     if (url.getHost() != null) {
       return InetSocketAddress.createUnresolved(
           url.getHost(), url.getPort() < 0 ? usual : url.getPort());
     }
-    String[] hostAndPort = url.getRawAuthority().split(":", 2);
+    String authority = url.getRawAuthority();
+    if (authority == null) {
+      throw new IllegalArgumentException("no host in " + url);
+    }
+    String[] hostAndPort = authority.substring(authority.lastIndexOf('@') + 1).split(":", 2);
+    boolean hasPort = hostAndPort.length == 2 && !hostAndPort[1].isEmpty();
     return InetSocketAddress.createUnresolved(
-        hostAndPort[0], hostAndPort.length == 1 ? usual : Integer.parseInt(hostAndPort[1]));
+        hostAndPort[0], hasPort ? Integer.parseInt(hostAndPort[1]) : usual);
   }
 
   @Override

@@ -1,6 +1,8 @@
 package io.kvorum.node.net.tls;
 
+import io.kvorum.node.net.dns.ReplacedNames;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -71,7 +73,7 @@ public final class Trust extends X509ExtendedTrustManager {
   }
 
   /// Whether a certificate's alternative names match a host. `*` matches one leading label. The
-  /// subject is ignored.
+  /// subject and a trailing dot of the host are ignored.
   public static boolean isFor(String host, X509Certificate certificate) {
     try {
       Collection<List<?>> names = certificate.getSubjectAlternativeNames();
@@ -87,10 +89,13 @@ public final class Trust extends X509ExtendedTrustManager {
     if (address != null) {
       return name.getFirst().equals(ADDRESS) && address.equals(address(value));
     }
-    int dot = host.indexOf('.');
-    String wildcard = dot < 0 ? "*" : "*" + host.substring(dot);
+    String relative = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
+    int dot = relative.indexOf('.');
+    String wildcard = dot < 0 ? "*" : "*" + relative.substring(dot);
     return name.getFirst().equals(HOST_NAME)
-        && (value.equalsIgnoreCase(host) || value.equalsIgnoreCase(wildcard));
+        && (value.equalsIgnoreCase(host)
+            || value.equalsIgnoreCase(relative)
+            || value.equalsIgnoreCase(wildcard));
   }
 
   /// Parses an IP address. Returns null if the host is a name.
@@ -151,7 +156,7 @@ public final class Trust extends X509ExtendedTrustManager {
     require(
         chain,
         KeyPurpose.SERVER,
-        asksForHost(engine.getSSLParameters()) ? dialled(engine.getPeerHost()) : null);
+        asksForHost(engine.getSSLParameters()) ? dialled(engine, chain[0]) : null);
   }
 
   @Override
@@ -167,6 +172,19 @@ public final class Trust extends X509ExtendedTrustManager {
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
     require(chain, KeyPurpose.SERVER, null);
+  }
+
+  /// Returns the engine's host, or the name that this address replaces if the certificate has it.
+  private static String dialled(SSLEngine engine, X509Certificate shown) {
+    String host = dialled(engine.getPeerHost());
+    InetAddress address = address(host);
+    if (address == null || engine.getPeerPort() < 0) {
+      return host;
+    }
+    return ReplacedNames.at(new InetSocketAddress(address, engine.getPeerPort())).stream()
+        .filter(name -> isFor(name, shown))
+        .findFirst()
+        .orElse(host);
   }
 
   /// Replaces an unknown host by a placeholder that no certificate matches.

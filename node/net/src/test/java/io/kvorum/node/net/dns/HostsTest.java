@@ -7,6 +7,7 @@ import io.kvorum.testkit.Seeds;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
@@ -36,9 +37,18 @@ final class HostsTest {
               .isEqualTo(InetSocketAddress.createUnresolved(name, port));
           assertThat(Hosts.place(URI.create("https://" + name)))
               .isEqualTo(InetSocketAddress.createUnresolved(name, 443));
+          assertThat(Hosts.place(URI.create("http://user:secret@" + name + ":" + port)))
+              .isEqualTo(InetSocketAddress.createUnresolved(name, port));
+          assertThat(certifiedName(InetSocketAddress.createUnresolved(name, port))).isEqualTo(name);
           assertThat(URI.create(Hosts.target(name, port)).getPath())
               .isEqualTo("/" + port + "/" + name);
         });
+  }
+
+  /// The name that gRPC expects in the certificate: the host of the authority, or else all of it.
+  private static String certifiedName(InetSocketAddress host) {
+    String authority = HostNameResolver.authority(host);
+    return Objects.requireNonNullElse(URI.create("//" + authority).getHost(), authority);
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.kvorum.node.runtime.tls;
 
 import io.kvorum.node.net.tls.CertificateRules;
 import io.kvorum.node.net.tls.PemFile;
+import io.kvorum.node.net.tls.ServerNames;
 import io.kvorum.node.net.tls.Trust;
 import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.config.TlsFiles;
@@ -79,6 +80,7 @@ final class TlsContextFactory {
   }
 
   private SslContext accepting(List<String> protocols) {
+    ServerNames.ignore();
     KeyPairFiles pair = listenPair();
     return build(
         SslContextBuilder.forServer(pair.key(), pair.chain())
