@@ -43,6 +43,10 @@ final class HttpHabitsTest {
           "/v2/keys/a?quorum=true",
           "/v2/keys/a%20b",
           "/v2/keys/%zz",
+          "/v2/keys/a?value=100%",
+          "/v2/keys/a?value=b;c",
+          "/v2/keys/a#b",
+          "/health?a=%zz",
           "/v2/keys",
           "/v2/members",
           "/v2/machines",
@@ -84,6 +88,7 @@ final class HttpHabitsTest {
           "content-type: application/json; charset=utf-8",
           "Content-Type: application/x-www-form-urlencoded",
           "Content-Type: application/x-www-form-urlencoded; charset=UTF-8",
+          "Content-Type: Application/X-WWW-Form-Urlencoded",
           "Content-Type: text/plain",
           "Content-Type: ");
 
@@ -94,6 +99,8 @@ final class HttpHabitsTest {
           "{\"key\":\"YQ==\"}",
           " {\"key\" : \"YQ==\" }\n",
           "{\"key\":\"YQ==\",\"limit\":\"1\"}",
+          "{\"key\":\"YQ==\\n\"}",
+          "{\"key\":[97]}",
           "value=b",
           "value=b&ttl=100");
 
@@ -109,7 +116,7 @@ final class HttpHabitsTest {
   @TempDir private Path ownFolder;
 
   @Test
-  void requests_areAnsweredAsByEtcd() {
+  void requests_areAnsweredAsByEtcd() throws IOException {
     try (var etcd = new MemberCluster(Product.ETCD, etcdFolder, 1).start("--enable-v2");
         var own = new MemberCluster(Product.KVORUM, ownFolder, 1).start("--enable-v2")) {
       Seeds.forEach(
@@ -118,6 +125,18 @@ final class HttpHabitsTest {
             String request = request(random);
             assertThat(answers(own, request)).as(request).isEqualTo(answers(etcd, request));
           });
+      assertThat(halfClosed(own, "PUT /v2/keys/ä#1?value=ö#2 HTTP/1.0\r\n\r\n"))
+          .contains("\"key\":\"/ä#1\",\"value\":\"ö#2\"");
+    }
+  }
+
+  /// Sends a request without escapes and shuts down the output, as `printf | nc` does.
+  private static String halfClosed(MemberCluster cluster, String request) throws IOException {
+    try (var socket = new Socket(cluster.member(0).address(), CLIENT_PORT)) {
+      socket.setSoTimeout(READ_MILLIS);
+      socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+      socket.shutdownOutput();
+      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }
   }
 

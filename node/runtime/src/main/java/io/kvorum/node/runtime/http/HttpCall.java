@@ -3,7 +3,10 @@ package io.kvorum.node.runtime.http;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -31,10 +34,12 @@ public record HttpCall(
   /// Matches an absolute URL as the request target. Some proxies forward that form unchanged.
   private static final Pattern ABSOLUTE_URL = Pattern.compile("(?i)https?://([^/?#]*)(.*)");
 
+  private static final Pattern INVALID_ESCAPE = Pattern.compile("%(?!\\p{XDigit}{2})");
+
   /// Parses a request.
   ///
   /// @param target a path, or an absolute URL whose host overrides the Host header
-  /// @throws IllegalArgumentException if it cannot be decoded
+  /// @throws IllegalArgumentException if the path cannot be decoded
   public static HttpCall of(
       String method, String target, Map<String, String> headers, Client client) {
     Matcher url = ABSOLUTE_URL.matcher(target);
@@ -43,9 +48,38 @@ public record HttpCall(
       others.put("host", url.group(1));
       return of(method, url.group(2), others, client);
     }
-    var decoder = new QueryStringDecoder(target, StandardCharsets.UTF_8);
-    return new HttpCall(
-        method, decoder.path(), decoder.rawQuery(), decoder.parameters(), headers, client);
+    var decoder = new QueryStringDecoder(escaped(target), StandardCharsets.UTF_8);
+    String query = decoder.rawQuery();
+    return new HttpCall(method, decoder.path(), query, decoded(query), headers, client);
+  }
+
+  /// Escapes `#` and the bytes above ASCII, which etcd takes literally. Each character of the
+  /// target is one byte of the request.
+  private static String escaped(String target) {
+    var text = new StringBuilder(target.length());
+    for (int i = 0; i < target.length(); i++) {
+      char character = target.charAt(i);
+      if (character == '#' || character > Byte.MAX_VALUE) {
+        text.append('%').append(HexFormat.of().toHexDigits((byte) character));
+      } else {
+        text.append(character);
+      }
+    }
+    return text.toString();
+  }
+
+  /// Decodes a query. As in Go, a parameter with an invalid escape is left out.
+  private static Map<String, List<String>> decoded(String query) {
+    var parameters = new LinkedHashMap<String, List<String>>();
+    for (String pair : query.split("&", -1)) {
+      if (!INVALID_ESCAPE.matcher(pair).find()) {
+        new QueryStringDecoder(pair, StandardCharsets.UTF_8, false)
+            .parameters()
+            .forEach((name, values) ->
+                parameters.computeIfAbsent(name, _ -> new ArrayList<>()).addAll(values));
+      }
+    }
+    return parameters;
   }
 
   /// Returns the POST that this request's WebSocket carries; the messages are its body. Browsers

@@ -4,6 +4,7 @@ import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.limits.ConnectionMemory;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
@@ -40,11 +41,13 @@ final class Http1Connections {
     open.add(ctx.channel());
     // Read each message on demand, so that the next request waits in the socket.
     ctx.channel().config().setAutoRead(false);
+    ctx.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
     ChannelPipeline pipeline = ctx.pipeline();
     var deadline = new RequestDeadline(timeouts);
     String last = ctx.name();
     for (var next :
         new ChannelHandler[] {
+          new ReadsUntilEof(),
           deadline,
           new HttpServerCodec(
               new HttpDecoderConfig()

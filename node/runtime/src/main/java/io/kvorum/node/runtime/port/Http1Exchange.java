@@ -98,6 +98,11 @@ final class Http1Exchange implements HttpReply {
     return received;
   }
 
+  /// Whether the response is still sent after the client has shut down its output.
+  boolean outlivesInput() {
+    return answered || bodyHandler == null || bodyHandler.outlivesInput();
+  }
+
   /// Marks the request as completely received.
   void received() {
     received = true;

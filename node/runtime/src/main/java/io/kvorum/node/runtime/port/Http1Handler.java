@@ -3,8 +3,11 @@ package io.kvorum.node.runtime.port;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpPages;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.DecoderResult;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
@@ -53,6 +56,9 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
   /// Whether input is discarded until the client closes.
   private boolean lingering;
 
+  /// Whether the client has shut down its output. Decoded messages may still be queued.
+  private boolean inputEnded;
+
   private boolean readScheduled;
 
   /// Whether a requested message has not arrived yet.
@@ -90,6 +96,21 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
     readScheduled = false;
     awaiting = true;
     ctx.read();
+    if (inputEnded && awaiting) {
+      awaiting = false;
+      endAfterResponse(ctx);
+    }
+  }
+
+  /// Closes the connection once no message is left to read, but lets a short response finish.
+  private void endAfterResponse(ChannelHandlerContext ctx) {
+    if (exchange == null && socket == null) {
+      ctx.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+    } else if (exchange != null && exchange.isReceived() && exchange.outlivesInput()) {
+      draining = true;
+    } else {
+      var _ = ctx.close();
+    }
   }
 
   @Override
@@ -247,6 +268,10 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+    if (event instanceof ChannelInputShutdownEvent) {
+      endInput(ctx);
+      return;
+    }
     if (event != Drain.NOW) {
       ctx.fireUserEventTriggered(event);
       return;
@@ -258,6 +283,16 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
       var _ = ctx.close();
     } else {
       exchange.drain();
+    }
+  }
+
+  private void endInput(ChannelHandlerContext ctx) {
+    inputEnded = true;
+    deadline.inputEnded(ctx);
+    if (socket != null || (exchange != null && !exchange.outlivesInput())) {
+      var _ = ctx.close();
+    } else if (awaiting) {
+      read(ctx);
     }
   }
 

@@ -65,6 +65,14 @@ final class RequestDeadline extends ChannelInboundHandlerAdapter {
     closeAfter(ctx, timeouts.lingerMillis());
   }
 
+  /// The client has shut down its output. It may have left, so the remaining responses get a fixed
+  /// time.
+  void inputEnded(ChannelHandlerContext ctx) {
+    ScheduledFuture<?> last =
+        ctx.executor().schedule(() -> hangUp(ctx), timeouts.requestMillis(), TimeUnit.MILLISECONDS);
+    ctx.channel().closeFuture().addListener(_ -> last.cancel(false));
+  }
+
   private void closeAfter(ChannelHandlerContext ctx, long millis) {
     cancel();
     pending = ctx.executor().schedule(() -> hangUp(ctx), millis, TimeUnit.MILLISECONDS);

@@ -126,7 +126,11 @@ final class MessageReader {
   }
 
   private ByteString bytes(FieldDescriptor field) throws MalformedBodyException {
-    String text = string(field);
+    if (json.peek() == JsonReader.Kind.ARRAY) {
+      return byteArray(field);
+    }
+    // Many encoders wrap their lines, and Go's decoder skips the line breaks.
+    String text = string(field).replace("\n", "").replace("\r", "");
     boolean urlSafe = text.indexOf('-') >= 0 || text.indexOf('_') >= 0;
     try {
       return UnsafeByteOperations.unsafeWrap(
@@ -134,6 +138,19 @@ final class MessageReader {
     } catch (IllegalArgumentException notBase64) {
       throw json.malformed("the field " + field.getName() + " is not base64");
     }
+  }
+
+  /// Reads bytes as an array of numbers, which is how some JSON libraries write them.
+  private ByteString byteArray(FieldDescriptor field) throws MalformedBodyException {
+    ByteString.Output bytes = ByteString.newOutput();
+    json.openArray();
+    while (json.hasElement()) {
+      if (json.peek() != JsonReader.Kind.NUMBER) {
+        throw invalid(field);
+      }
+      bytes.write((int) whole(field, 0, 0xFF));
+    }
+    return bytes.toByteString();
   }
 
   private EnumValueDescriptor enumValue(FieldDescriptor field) throws MalformedBodyException {

@@ -54,6 +54,11 @@ abstract class BufferedBody implements HttpRequestHandler {
   protected void left() {}
 
   @Override
+  public boolean outlivesInput() {
+    return true;
+  }
+
+  @Override
   public void piece(byte[] piece) {
     if (over) {
       return;

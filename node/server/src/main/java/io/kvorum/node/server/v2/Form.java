@@ -23,9 +23,10 @@ final class Form {
   }
 
   /// @param body in `application/x-www-form-urlencoded`; may be empty
-  Form(byte[] body, Map<String, List<String>> query) throws MalformedFormException {
+  /// @param query not decoded yet
+  Form(byte[] body, String query) throws MalformedFormException {
     parse(new String(body, StandardCharsets.UTF_8));
-    query.forEach((name, values) -> values.forEach(value -> add(name, value)));
+    parse(query);
   }
 
   private void add(String name, String value) {

@@ -19,6 +19,7 @@ import io.kvorum.node.server.status.LocalStatus;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Queue;
 import java.util.function.LongSupplier;
@@ -74,14 +75,19 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
     try {
       boolean hasForm =
           (call.method().equals("PUT") || call.method().equals("POST"))
-              && call.header("content-type").startsWith(FORM);
-      var form = new Form(hasForm ? body : new byte[0], call.query());
+              && call.header("content-type").toLowerCase(Locale.ROOT).startsWith(FORM);
+      var form = new Form(hasForm ? body : new byte[0], call.rawQuery());
       perform(KeysRequest.of(call.method(), path, form, parts.nanosNow().getAsLong()));
     } catch (Form.MalformedFormException e) {
       refuse(V2Error.invalidForm(String.valueOf(e.getMessage())));
     } catch (KeysRequest.BadRequestException e) {
       refuse(e.error());
     }
+  }
+
+  @Override
+  public boolean outlivesInput() {
+    return !watching;
   }
 
   private void perform(KeysRequest request) {

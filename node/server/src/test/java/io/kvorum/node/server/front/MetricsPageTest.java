@@ -210,13 +210,25 @@ final class MetricsPageTest {
         .orElseThrow();
   }
 
-  /// What releases of Prometheus ask for, the newest first; others ask for anything.
+  /// The Accept headers of Prometheus 3, of late 2.x and of 2.42, each with and without native
+  /// histograms. Then those of older releases and other clients.
   private static final List<String> SCRAPERS =
       List.of(
           "application/vnd.google.protobuf;proto=io.prometheus.client.MetricFamily;encoding=delimited;q=0.6,"
               + "application/openmetrics-text;version=1.0.0;escaping=allow-utf-8;q=0.5,"
               + "application/openmetrics-text;version=0.0.1;q=0.4,"
               + "text/plain;version=1.0.0;escaping=allow-utf-8;q=0.3,text/plain;version=0.0.4;q=0.2,*/*;q=0.1",
+          "application/openmetrics-text;version=1.0.0;escaping=allow-utf-8;q=0.6,"
+              + "application/openmetrics-text;version=0.0.1;q=0.5,"
+              + "text/plain;version=1.0.0;escaping=allow-utf-8;q=0.4,text/plain;version=0.0.4;q=0.3,*/*;q=0.2",
+          "application/vnd.google.protobuf;proto=io.prometheus.client.MetricFamily;encoding=delimited;q=0.5,"
+              + "application/openmetrics-text;version=1.0.0;q=0.4,"
+              + "application/openmetrics-text;version=0.0.1;q=0.3,text/plain;version=0.0.4;q=0.2,*/*;q=0.1",
+          "application/openmetrics-text;version=1.0.0;q=0.5,"
+              + "application/openmetrics-text;version=0.0.1;q=0.4,text/plain;version=0.0.4;q=0.3,*/*;q=0.2",
+          "application/vnd.google.protobuf;proto=io.prometheus.client.MetricFamily;encoding=delimited,"
+              + "application/openmetrics-text;version=1.0.0;q=0.8,"
+              + "application/openmetrics-text;version=0.0.1;q=0.75,text/plain;version=0.0.4;q=0.5,*/*;q=0.1",
           "application/openmetrics-text;version=1.0.0,application/openmetrics-text;version=0.0.1;q=0.75,"
               + "text/plain;version=0.0.4;q=0.5,*/*;q=0.1",
           "application/openmetrics-text; version=0.0.1,text/plain;version=0.0.4;q=0.5,*/*;q=0.1",

@@ -107,6 +107,17 @@ final class RoughClientsTest {
     }
   }
 
+  /// `nc` and `socat` shut down their output when their input ends.
+  @Test
+  void requestsBeforeAHalfClose_areAnswered() throws IOException {
+    try (Socket socket = connect()) {
+      String requests = get("/health", "keep-alive") + get("/livez", "keep-alive");
+      socket.getOutputStream().write(requests.getBytes(StandardCharsets.US_ASCII));
+      socket.shutdownOutput();
+      assertThat(readAll(socket)).contains("\"health\"").endsWith("ok\n");
+    }
+  }
+
   @Test
   void tooMuch_isRefused() throws IOException {
     String long9k = "x".repeat(9_000);
