@@ -34,6 +34,8 @@ record LocalMember(Procfile.Entry entry, Path base) {
       return;
     }
     Files.createDirectories(directory());
+    // The previous run's PID may belong to another process by now.
+    Files.deleteIfExists(file(".pid"));
     String script =
         "exec 8>\"$0.lock\"; flock -w 1 8 || exit; echo $$ >\"$0.pid\"; exec " + entry.command();
     Process process =

@@ -36,6 +36,19 @@ public final class CommonName {
     return of(certificate.getSubjectX500Principal());
   }
 
+  /// Whether the subject has a CN attribute, even one that is ambiguous here. etcd may still read a
+  /// user's name from it.
+  public static boolean isIn(X500Principal subject) {
+    try {
+      return new LdapName(subject.getName())
+          .getRdns().stream()
+              .map(part -> part.toAttributes().get("CN"))
+              .anyMatch(names -> names != null && (names.size() > 1 || !names.contains("")));
+    } catch (NamingException | IllegalArgumentException unreadable) {
+      return true;
+    }
+  }
+
   static String of(X500Principal subject) {
     try {
       for (Rdn part : new LdapName(subject.getName()).getRdns().reversed()) {

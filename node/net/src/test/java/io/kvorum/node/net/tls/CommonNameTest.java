@@ -52,6 +52,13 @@ final class CommonNameTest {
     assertThat(last(new ASN1Integer(1))).isEmpty();
   }
 
+  @Test
+  void ambiguousName_isStillPresent() {
+    assertThat(CommonName.isIn(new X500Principal("CN=a+CN=root"))).isTrue();
+    assertThat(CommonName.isIn(new X500Principal("CN=,O=o"))).isFalse();
+    assertThat(CommonName.isIn(new X500Principal("O=o"))).isFalse();
+  }
+
   private static String last(ASN1Encodable name) throws IOException {
     var subject = new X500NameBuilder().addRDN(BCStyle.CN, "first").addRDN(BCStyle.CN, name);
     return CommonName.of(new X500Principal(subject.build().getEncoded()));

@@ -46,16 +46,15 @@ public final class ClientTls {
     if (files.certificate().isEmpty()) {
       return;
     }
-    String name =
-        CommonName.of(
-            PemFile.read("--cert", files.certificate(), StartFailure::configuration)
-                .certificates()
-                .getFirst());
-    if (!name.isEmpty()) {
+    var certificate =
+        PemFile.read("--cert", files.certificate(), StartFailure::configuration)
+            .certificates()
+            .getFirst();
+    if (CommonName.isIn(certificate.getSubjectX500Principal())) {
       throw StartFailure.configuration(
           ("cert has non empty Common Name (%s): %s; members would treat every client"
                   + " of the proxy as that user")
-              .formatted(name, files.certificate()));
+              .formatted(CommonName.of(certificate), files.certificate()));
     }
   }
 
