@@ -145,6 +145,7 @@ final class PortProtocols {
         sslHandler = tls.context().newHandler(ctx.alloc());
         sslHandler.setHandshakeTimeoutMillis(timeouts.decisionMillis());
         ctx.pipeline().addBefore(ctx.name(), null, sslHandler);
+        ctx.pipeline().addBefore(ctx.name(), null, new WriteSlices());
       }
     }
 

@@ -89,11 +89,27 @@ public final class ResponseMemory {
     private long granted;
     private boolean closed;
 
+    private long limit = Long.MAX_VALUE;
+
     private Share() {}
+
+    /// Starts the response again, with a limit of its own. What was granted stays granted.
+    synchronized Share upTo(long maxBytes) {
+      needed = 0;
+      limit = maxBytes;
+      return this;
+    }
+
+    synchronized boolean exceededLimit() {
+      return needed > limit;
+    }
 
     @Override
     public synchronized boolean maybeTake(long bytes) {
       needed += bytes;
+      if (needed > limit) {
+        return false;
+      }
       long lacking = needed - FREE_BYTES - granted;
       if (lacking <= 0) {
         return true;

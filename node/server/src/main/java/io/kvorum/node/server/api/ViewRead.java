@@ -15,14 +15,17 @@ import org.jspecify.annotations.Nullable;
 
 /// A read that runs once the view is fresh enough. Its response is charged to [ResponseMemory].
 ///
-/// A small read is served on the call's event loop. One that may scan many rows goes to the slow
-/// readers.
+/// A small read is served on the call's event loop. One that may scan many rows, or turns out to
+/// have large values, goes to the slow readers.
 public abstract class ViewRead<T> extends UnaryCall<T> {
   /// A read that waits longer than this counts as slow, as in etcd.
   private static final long SLOW_READ_NANOS = 500_000_000;
 
   /// A read of more rows than this leaves the event loop: about 100 µs of scanning and writing.
   private static final int MAX_ROWS_ON_EVENT_LOOP = 64;
+
+  /// A read that reaches this size starts again on the slow readers.
+  private static final long MAX_BYTES_ON_EVENT_LOOP = 512 << 10;
 
   private final ClientIdentity caller;
   private final ResponseMemory.Share memory;
@@ -87,38 +90,64 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
 
   private void serve() {
     ReadView view = backend.retainView();
-    if (maxRows(view) <= MAX_ROWS_ON_EVENT_LOOP) {
-      serveFrom(view);
-    } else if (!backend
-        .responseMemory()
-        .offer(backend::offerSlowRead, requestBytes(), () -> serveFrom(view))) {
-      view.close();
-      fail(ApiError.TOO_MANY_REQUESTS);
+    long rows = maxRows(view);
+    // A single value is no larger than a request.
+    long maxBytes = rows <= 1 ? Long.MAX_VALUE : MAX_BYTES_ON_EVENT_LOOP;
+    boolean moved = false;
+    try {
+      if (rows > MAX_ROWS_ON_EVENT_LOOP || !maybeServe(view, maxBytes)) {
+        moved =
+            backend
+                .responseMemory()
+                .offer(backend::offerSlowRead, requestBytes(), () -> serveSlowly(view));
+        if (!moved) {
+          fail(ApiError.TOO_MANY_REQUESTS);
+        }
+      }
+    } finally {
+      if (!moved) {
+        release(view);
+      }
     }
   }
 
-  private void serveFrom(ReadView view) {
-    try (view) {
-      if (!isOpen()) {
-        return;
-      }
-      ApiError refusal =
-          view.accounts().enabled()
-              ? caller.refusal(view.accounts(), access -> refusal(access, view))
-              : null;
-      if (refusal != null) {
-        fail(refusal);
-        return;
-      }
-      switch (read(view, memory)) {
-        case Outcome.AnswerTooLarge _ -> fail(memory.refusal());
-        case Outcome.Failure failure -> fail(ApiErrors.of(failure));
-        case Outcome.Success success -> respond(response(success));
-      }
+  private void serveSlowly(ReadView view) {
+    try {
+      boolean _ = maybeServe(view, Long.MAX_VALUE);
     } finally {
-      if (!notifiedOnClose) {
-        memory.close();
-      }
+      release(view);
+    }
+  }
+
+  /// Answers the call, unless the response would be larger than `maxBytes`.
+  private boolean maybeServe(ReadView view, long maxBytes) {
+    if (!isOpen()) {
+      return true;
+    }
+    ApiError refusal =
+        view.accounts().enabled()
+            ? caller.refusal(view.accounts(), access -> refusal(access, view))
+            : null;
+    if (refusal != null) {
+      fail(refusal);
+      return true;
+    }
+    Outcome outcome = read(view, memory.upTo(maxBytes));
+    if (memory.exceededLimit()) {
+      return false;
+    }
+    switch (outcome) {
+      case Outcome.AnswerTooLarge _ -> fail(memory.refusal());
+      case Outcome.Failure failure -> fail(ApiErrors.of(failure));
+      case Outcome.Success success -> respond(response(success));
+    }
+    return true;
+  }
+
+  private void release(ReadView view) {
+    view.close();
+    if (!notifiedOnClose) {
+      memory.close();
     }
   }
 }
