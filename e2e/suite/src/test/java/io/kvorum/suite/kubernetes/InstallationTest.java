@@ -75,7 +75,8 @@ final class InstallationTest {
                   .toString())
           .contains("the operator has no permission to read Nodes");
       assertCannotStart(
-          ofOperator(kubernetes, kubeconfig), "service account cannot list storeclusters, ");
+          ofOperator(kubernetes, kubeconfig),
+          "the operator's service account cannot list storeclusters, ");
 
       forbidItsImage(kubernetes, kubeconfig);
 
