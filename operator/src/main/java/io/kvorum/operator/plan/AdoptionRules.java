@@ -60,8 +60,8 @@ final class AdoptionRules {
                   + " adopt")
               .formatted(
                   earlier.volumes().stream()
-                      .map(each -> String.join(", ", each))
-                      .collect(Collectors.joining(" from one, ", "", " from another"))));
+                      .map(each -> "[" + String.join(", ", each) + "]")
+                      .collect(Collectors.joining(" and "))));
     }
     return earlier.volumes().isEmpty()
         ? new Step.SaveClusterRecord(

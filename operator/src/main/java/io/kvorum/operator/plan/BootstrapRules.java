@@ -14,7 +14,9 @@ final class BootstrapRules {
     ObservedState.Supports there = s.observed().supports();
     if (!there.peerService() || there.bootstrapState() == ObservedState.BootstrapState.ABSENT) {
       return Optional.of(
-          new Step.Wait("the peer Service or the bootstrap ConfigMap cannot be created"));
+          new Step.Wait(
+              "Kubernetes refused the peer Service or the bootstrap ConfigMap, which the"
+                  + " first member needs"));
     }
     Optional<ObservedMember> seed =
         s.observed().members().stream().filter(ObservedMember::seed).findFirst();

@@ -118,11 +118,12 @@ final class StallDetector {
             new Problem(
                 "Authentication",
                 ("the operator cannot authenticate as root (%s), so it cannot add, replace"
-                            + " or update members;")
+                            + " or update members.")
                         .formatted(words.group())
-                    + " it needs a client certificate with CN=root: run etcdctl auth disable, set"
-                    + " spec.tls to {} (or require client certificates and provide one with"
-                    + " CN=root for the members), then run etcdctl auth enable"));
+                    + " It needs a client certificate with CN=root. Run etcdctl auth disable, set"
+                    + " spec.tls to {}, then run etcdctl auth enable. If you use your own"
+                    + " certificates, require client certificates and give the members one with"
+                    + " CN=root"));
   }
 
   private Problem trouble(Stall found) {

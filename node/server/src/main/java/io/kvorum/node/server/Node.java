@@ -364,7 +364,7 @@ final class Node {
       if (nanos > config.slowApply().toNanos()) {
         tookTooLong(slowReads.atWarn(), nanos, config.slowApply())
             .addKeyValue("prefix", "read-only range ")
-            .addKeyValue("request", request.get())
+            .addKeyValue("request", request::get)
             .log("apply request took too long");
       }
     }

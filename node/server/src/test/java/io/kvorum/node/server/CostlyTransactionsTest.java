@@ -66,6 +66,22 @@ final class CostlyTransactionsTest {
     }
   }
 
+  @Test
+  void fewLargeValues_areTooMuchForTheEventLoop_andArriveCompletely() {
+    try (var cluster = LocalCluster.started(folder, 1)) {
+      LocalCluster.Node node = cluster.node(1);
+      String value = "v".repeat(100_000);
+      for (int i = 0; i < 10; i++) {
+        Calls.put(node, "k" + i, value);
+      }
+      RangeRequest all =
+          RangeRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l")).build();
+      assertThat(node.kv().range(all).getKvsList())
+          .hasSize(10)
+          .allMatch(kv -> kv.getValue().equals(bytes(value)));
+    }
+  }
+
   private static TxnRequest.Builder reading(IntFunction<RangeRequest.Builder> range) {
     var txn = TxnRequest.newBuilder();
     for (int i = 0; i < OPERATIONS; i++) {

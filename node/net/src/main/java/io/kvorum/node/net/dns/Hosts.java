@@ -51,7 +51,9 @@ public final class Hosts extends NameResolverProvider {
     } catch (UnknownHostException e) {
       throw new ConnectException(e.getMessage());
     }
-    ReplacedNames.add(name, new InetSocketAddress(address, name.getPort()));
+    if ("https".equals(url.getScheme())) {
+      ReplacedNames.add(name, new InetSocketAddress(address, name.getPort()));
+    }
     String host = address.getHostAddress();
     return URI.create(
         url.toString()

@@ -174,17 +174,18 @@ public final class Trust extends X509ExtendedTrustManager {
     require(chain, KeyPurpose.SERVER, null);
   }
 
-  /// Returns the engine's host, or the name that this address replaces if the certificate has it.
+  /// Returns the engine's host, or a name that this address replaces. Any of those names may have
+  /// been dialled, so the certificate must have them all.
   private static String dialled(SSLEngine engine, X509Certificate shown) {
     String host = dialled(engine.getPeerHost());
     InetAddress address = address(host);
     if (address == null || engine.getPeerPort() < 0) {
       return host;
     }
-    return ReplacedNames.at(new InetSocketAddress(address, engine.getPeerPort())).stream()
-        .filter(name -> isFor(name, shown))
-        .findFirst()
-        .orElse(host);
+    List<String> names = ReplacedNames.at(new InetSocketAddress(address, engine.getPeerPort()));
+    return !names.isEmpty() && names.stream().allMatch(name -> isFor(name, shown))
+        ? names.getFirst()
+        : host;
   }
 
   /// Replaces an unknown host by a placeholder that no certificate matches.

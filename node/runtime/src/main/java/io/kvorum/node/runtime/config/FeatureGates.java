@@ -53,9 +53,9 @@ public final class FeatureGates {
 
   static String help() {
     return "CompactHashCheck (default true) compares the members' data after a start"
-        + " and after compactions, if that is cheap. InitialCorruptCheck (default"
-        + " false) compares it before a starting member serves clients. These gates"
-        + " cannot be changed: "
+        + " and after compactions, using about 1% of a core. InitialCorruptCheck"
+        + " (default false) compares it before a starting member serves clients."
+        + " These gates cannot be changed: "
         + ALL.stream()
             .filter(gate -> !gate.why().isEmpty())
             .map(gate -> gate.name() + "=" + gate.on())

@@ -65,7 +65,7 @@ final class MonitoringFlags {
       works(
           "warning-apply-duration",
           LOGGING,
-          duration(Duration.ZERO),
+          ValueType.positiveDuration(),
           "100ms",
           "Log a warning if a read, or applying a batch of entries, takes longer than this.");
 

@@ -118,7 +118,7 @@ final class ResolvedFlags {
                 .replace('_', '-'),
             FlagTable.all().stream().collect(Collectors.toMap(Flag::name, Flag::name)));
     String what = "unrecognized environment variable " + name + misspelling.suggestion();
-    if (misspelling.isSecuritySetting()) {
+    if (misspelling.isSecuritySetting() || misspelling.isSecurityVariant()) {
       throw StartFailure.configuration(what);
     }
     notices.add(ConfigNotice.warning(what));

@@ -53,6 +53,11 @@ record SpellingSuggestions(String name, Optional<Map.Entry<String, String>> mean
         .find();
   }
 
+  /// Whether the name has such a word and is close to a security setting, as `trusted-ca-path` is.
+  boolean isSecurityVariant() {
+    return mentionsSecurity() && meant.filter(known -> guards(known.getValue())).isPresent();
+  }
+
   private static String letters(String name) {
     return name.toLowerCase(Locale.ROOT).replaceAll("[-_. ]", "");
   }

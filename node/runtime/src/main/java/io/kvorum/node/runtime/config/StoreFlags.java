@@ -22,7 +22,7 @@ final class StoreFlags {
       works(
           "watch-progress-notify-interval",
           STORE,
-          duration(Duration.ZERO),
+          ValueType.positiveDuration(),
           "10m",
           "Interval between progress notifications for idle watches that ask for them.");
   static final Flag<Long> SNAPSHOT_CATCHUP_ENTRIES =
@@ -56,8 +56,10 @@ final class StoreFlags {
           "5000",
           "Time for which the proxy skips a failed member, in milliseconds.");
   static final Flag<Long> PROXY_REFRESH_INTERVAL =
-      proxyMillis(
+      works(
           "proxy-refresh-interval",
+          V2_PROXY,
+          whole(1, Integer.MAX_VALUE),
           "30000",
           "Interval at which the proxy refreshes the member list, in milliseconds.");
   static final Flag<Long> PROXY_DIAL_TIMEOUT =

@@ -145,6 +145,17 @@ interface ValueType<T> {
     };
   }
 
+  /// A duration above 0. Any other is replaced by the default.
+  static ValueType<Duration> positiveDuration() {
+    return text -> {
+      Duration value = duration(Duration.ZERO).parse(text.replaceFirst("^-(?=[\\d.])", ""));
+      if (text.startsWith("-") || value.isZero()) {
+        throw new UnusableValueException("expected a duration above 0");
+      }
+      return value;
+    };
+  }
+
   /// A value for which the default is a safe replacement. A text that starts with a dash stays an
   /// error: it is probably the next flag, behind a missing value.
   static <T> ValueType<T> orDefault(ValueType<T> type) {

@@ -93,9 +93,8 @@ public final class ResponseMemory {
 
     private Share() {}
 
-    /// Starts the response again, with a limit of its own. What was granted stays granted.
+    /// Refuses bytes beyond this size of the response, even if there is memory for them.
     synchronized Share upTo(long maxBytes) {
-      needed = 0;
       limit = maxBytes;
       return this;
     }
@@ -136,9 +135,15 @@ public final class ResponseMemory {
     public synchronized void close() {
       if (!closed) {
         closed = true;
-        give(granted);
-        granted = 0;
+        reset();
       }
+    }
+
+    /// Returns the memory of a response that is discarded.
+    synchronized void reset() {
+      give(granted);
+      granted = 0;
+      needed = 0;
     }
   }
 }

@@ -134,6 +134,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     }
     Outcome outcome = read(view, memory.upTo(maxBytes));
     if (memory.exceededLimit()) {
+      memory.reset();
       return false;
     }
     switch (outcome) {

@@ -16,6 +16,8 @@ final class ResponseMemoryTest {
       assertThat(share.upTo(MEBIBYTE).maybeTake(MEBIBYTE)).isTrue();
       assertThat(share.maybeTake(1)).isFalse();
       assertThat(share.exceededLimit()).isTrue();
+      share.reset();
+      assertThat(memory.taken()).as("while the read waits for a slow reader").isZero();
 
       assertThat(share.upTo(Long.MAX_VALUE).maybeTake(2 * MEBIBYTE)).isTrue();
       assertThat(share.maybeTake(MEBIBYTE)).isFalse();

@@ -91,7 +91,7 @@ final class ProxyDocument {
 
   private static void appendTable(StringBuilder text, String title, List<Flag<?>> flags) {
     text.append("\n## ").append(title).append("\n\n");
-    text.append("| flag | default | standing | meaning |\n|---|---|---|---|\n");
+    text.append("| flag | default | support | meaning |\n|---|---|---|---|\n");
     flags.forEach(flag -> FlagsDocument.appendRow(text, flag));
   }
 }

@@ -18,10 +18,10 @@ final class FlagsDocument {
             """);
     for (FlagGroup group : FlagGroup.values()) {
       text.append("\n## ").append(group.title()).append("\n\n");
-      text.append("| flag | default | standing | meaning |\n|---|---|---|---|\n");
+      text.append("| flag | default | support | meaning |\n|---|---|---|---|\n");
       HelpText.current(group).forEach(flag -> appendRow(text, flag));
     }
-    text.append("\n## Old names\n\n| flag | standing | meaning |\n|---|---|---|\n");
+    text.append("\n## Old names\n\n| flag | support | meaning |\n|---|---|---|\n");
     for (Flag<?> flag : LegacyFlags.ALL) {
       text.append("| `--%s` | %s | %s |\n".formatted(flag.name(), support(flag), flag.help()));
     }
