@@ -276,10 +276,12 @@ final class Node {
         Signals.logReceived(signal);
         log.atInfo().addKeyValue("name", config.name()).log("closing etcd server");
         member.close(true);
+        log.info("stopped serving peer traffic");
         log.atInfo().addKeyValue("name", config.name()).log("closed etcd server");
         yield ExitCode.GRACEFUL;
       }
       case End.Stopped(StopReason reason) -> {
+        // The reason must stay the last line of the log, where people and Kubernetes look for it.
         ExitCode code = exitCode(reason);
         member.close(false);
         yield code;

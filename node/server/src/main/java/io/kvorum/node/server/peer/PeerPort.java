@@ -105,13 +105,11 @@ public final class PeerPort implements AutoCloseable {
       } catch (IOException e) {
         throw StartFailure.cannotListen("the peer address " + config.listen(), e);
       }
-      logAddresses("serving peer traffic");
-    }
-  }
-
-  private void logAddresses(String message) {
-    for (InetSocketAddress address : config.listen()) {
-      LOG.atInfo().addKeyValue("address", NetUtil.toSocketAddressString(address)).log(message);
+      for (InetSocketAddress address : config.listen()) {
+        LOG.atInfo()
+            .addKeyValue("address", NetUtil.toSocketAddressString(address))
+            .log("serving peer traffic");
+      }
     }
   }
 
@@ -184,11 +182,10 @@ public final class PeerPort implements AutoCloseable {
   /// Closes the port but keeps the event loop running.
   synchronized void stopListening() {
     Server open = server;
-    if (open == null || open.isShutdown()) {
+    if (open == null) {
       return;
     }
     open.shutdownNow();
-    logAddresses("stopped serving peer traffic");
     try {
       open.awaitTermination(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException interrupted) {
