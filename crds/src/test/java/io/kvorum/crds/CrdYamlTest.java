@@ -102,8 +102,10 @@ final class CrdYamlTest {
       schema.setRequired(List.of("spec"));
       schema.setDescription(description(type));
       Type[] parts = ((ParameterizedType) type.getGenericSuperclass()).getActualTypeArguments();
-      schema.getProperties().get("spec").setDescription(description((Class<?>) parts[0]));
-      schema.getProperties().get("status").setDescription(description((Class<?>) parts[1]));
+      Objects.requireNonNull(schema.getProperties().get("spec"))
+          .setDescription(description((Class<?>) parts[0]));
+      Objects.requireNonNull(schema.getProperties().get("status"))
+          .setDescription(description((Class<?>) parts[1]));
     }
     return crd;
   }

@@ -123,6 +123,8 @@ public final class OperatorOptions {
     return name == null ? null : environment.get(name);
   }
 
+  /// Reads the flags and the environment.
+  ///
   /// @throws ParameterException naming the flag, its value and the expected format
   public static OperatorOptions parse(List<String> arguments, Map<String, String> environment) {
     var options = new OperatorOptions(environment);

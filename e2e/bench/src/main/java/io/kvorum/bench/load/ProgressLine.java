@@ -33,6 +33,8 @@ public final class ProgressLine implements AutoCloseable {
     return show(shown, load::answered, "requests", plan);
   }
 
+  /// Starts reporting progress, if `shown`.
+  ///
   /// @param done the number of requests answered, or events delivered, so far
   /// @param plan its `total` must be in the same unit as `done`
   public static ProgressLine show(boolean shown, LongSupplier done, String what, LoadPlan plan) {

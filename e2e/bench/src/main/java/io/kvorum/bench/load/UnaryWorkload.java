@@ -25,6 +25,8 @@ public final class UnaryWorkload implements BenchWorkload {
     this.shareOfFirst = shareOfFirst;
   }
 
+  /// A workload of two kinds of request.
+  ///
   /// @param shareOfFirst the fraction of requests that are of the first kind, between 0 and 1
   public static UnaryWorkload mixed(
       Connections connections, RequestTemplate first, RequestTemplate second, double shareOfFirst) {

@@ -19,9 +19,9 @@ final class CommonNameTest {
 
   @Test
   void specialCharacters_comeBackUnchanged() throws IOException {
-    String alphabet = "a \\,+=#\";<\r\n\0ü0";
-    for (char first : alphabet.toCharArray()) {
-      for (char second : alphabet.toCharArray()) {
+    char[] alphabet = "a \\,+=#\";<\r\n\0ü0".toCharArray();
+    for (char first : alphabet) {
+      for (char second : alphabet) {
         String pair = new String(new char[] {first, second});
         for (String name :
             new String[] {pair, pair + "root", "root" + pair, "x" + pair + "CN=root"}) {
