@@ -56,7 +56,7 @@ final class PluginTest {
 
     try (Program status = plugin("status", "plugged", "-w").start();
         Program logs = plugin("logs", "plugged", "-f").start()) {
-      status.awaitLine("plugged is Healthy: 2 of 2 voters serve", BOUND);
+      status.awaitLine("plugged is Healthy: 2 of 2 voters are healthy", BOUND);
       assertThat(run("move-leader", "--to", "plugged-1"))
           .contains("Succeeded: plugged-1 is the leader");
       assertThat(run("replace", "plugged-1")).contains("the voters are plugged-2, plugged-3");

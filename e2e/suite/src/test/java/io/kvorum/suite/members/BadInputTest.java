@@ -70,7 +70,7 @@ final class BadInputTest {
         "--listen-client-urls=http://127.0.0.1 | 1 | --listen-client-urls",
         "--initial-cluster-state=old | 1 | --initial-cluster-state",
         "--initial-cluster=nonsense | 1 | --initial-cluster",
-        "--snapshot-count=-1 | 1 | --snapshot-count",
+        "--max-txn-ops=many | 1 | --max-txn-ops",
         "--config-file=/nonexistent.yaml | 1 | /nonexistent.yaml",
       })
   void wrongFlags_getOneLineAndAnExitCode(String flag, int exitCode, String text) {
@@ -105,7 +105,7 @@ final class BadInputTest {
         member,
         alone(member, "--expect-cluster-id=1234"),
         1,
-        "--expect-cluster-id=1234 wants another");
+        "does not match --expect-cluster-id=1234");
 
     Path format = member.dataFolder().resolve("member/FORMAT");
     String known = Files.readString(format);

@@ -84,7 +84,7 @@ final class HabitsTest {
       Program.Result set = setByV2(ctl(hosts), authority, urls.getFirst());
       assertThat(set.output()).as(set.errors()).isEqualTo("b\n");
       assertThat(setByV2(ctl(hosts), authority, "https://other_1:2379").errors())
-          .contains(" is not for ");
+          .contains(" is not valid for ");
     }
   }
 

@@ -99,11 +99,11 @@ final class MigrateTest {
             "--keep-revisions",
             "--follow");
     try (Program first = follow.start()) {
-      first.awaitLine("the target is at revision", BOUND);
+      first.awaitLine("the target has caught up to the source's revision", BOUND);
       first.kill();
     }
     try (Program second = follow.start()) {
-      second.awaitLine("the target is at revision", BOUND);
+      second.awaitLine("the target has caught up to the source's revision", BOUND);
       switchOver(second, "INT", busy, writing);
       assertThat(second.output())
           .contains("verified: keys, values and leases of keys, create and mod revisions")
