@@ -20,6 +20,7 @@
     <module>node/runtime</module>
     <module>node/storage</module>
     <module>node/backup</module>
+    <module>node/archive</module>
     <module>node/proxy</module>
     <module>node/sim</module>
     <module>node/server</module>
@@ -292,6 +293,11 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>node-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>node-archive</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

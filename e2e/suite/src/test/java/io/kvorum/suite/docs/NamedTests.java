@@ -19,6 +19,7 @@ final class NamedTests {
           "node/runtime",
           "node/storage",
           "node/backup",
+          "node/archive",
           "node/proxy",
           "node/sim",
           "node/ctl",
