@@ -35,6 +35,20 @@ rules:
   - apiGroups: [kvorum.io]
     resources: [storeclusters/status, storemembers/status, storeoperations/status]
     verbs: [update]
+  # StoreBackups and their schedules. Patch is needed for the finalizer of onDelete: Delete.
+  - apiGroups: [kvorum.io]
+    resources: [storebackups]
+    verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [kvorum.io]
+    resources: [storebackupschedules]
+    verbs: [get, list, watch, patch]
+  - apiGroups: [kvorum.io]
+    resources: [storebackups/status, storebackupschedules/status]
+    verbs: [update]
+  # Jobs make and restore backups.
+  - apiGroups: [batch]
+    resources: [jobs]
+    verbs: [get, create, delete]
   # Members and their volumes. Patch is needed to set a Pod's role label and to expand a volume.
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims]
@@ -74,7 +88,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [kvorum.io]
-    resources: [storeclusters, storemembers, storeoperations]
+    resources: [storeclusters, storemembers, storeoperations, storebackups, storebackupschedules]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -90,7 +104,7 @@ metadata:
 rules:
   # The `edit` role can already create Pods and read Secrets, so this is no privilege escalation.
   - apiGroups: [kvorum.io]
-    resources: [storeclusters, storeoperations]
+    resources: [storeclusters, storeoperations, storebackups, storebackupschedules]
     verbs: [get, list, watch, create, update, patch, delete]
   - apiGroups: [kvorum.io]
     resources: [storeclusters/scale]

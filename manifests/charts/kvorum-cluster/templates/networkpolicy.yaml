@@ -22,6 +22,12 @@ spec:
             matchLabels:
               app.kubernetes.io/name: kvorum
               app.kubernetes.io/component: operator
+    # The Jobs that make backups.
+    - ports: [{port: 2379, protocol: TCP}]
+      from:
+        - podSelector:
+            matchLabels:
+              kvorum.io/job-of: {{ include "kvorum-cluster.name" . | quote }}
     {{- with .Values.networkPolicy.clients }}
     - ports: [{port: 2379, protocol: TCP}]
       from:

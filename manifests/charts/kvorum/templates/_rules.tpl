@@ -15,6 +15,20 @@
 - apiGroups: [kvorum.io]
   resources: [storeclusters/status, storemembers/status, storeoperations/status]
   verbs: [update]
+# StoreBackups and their schedules. Patch is needed for the finalizer of onDelete: Delete.
+- apiGroups: [kvorum.io]
+  resources: [storebackups]
+  verbs: [get, list, watch, create, patch, delete]
+- apiGroups: [kvorum.io]
+  resources: [storebackupschedules]
+  verbs: [get, list, watch, patch]
+- apiGroups: [kvorum.io]
+  resources: [storebackups/status, storebackupschedules/status]
+  verbs: [update]
+# Jobs make and restore backups.
+- apiGroups: [batch]
+  resources: [jobs]
+  verbs: [get, create, delete]
 # Members and their volumes. Patch is needed to set a Pod's role label and to expand a volume.
 - apiGroups: [""]
   resources: [pods, persistentvolumeclaims]

@@ -33,7 +33,12 @@ final class CrdYamlTest {
       Path.of(System.getProperty("kvorum.root"), "manifests/charts/kvorum/files/crds");
 
   private static final List<Class<? extends HasMetadata>> TYPES =
-      List.of(StoreCluster.class, StoreMember.class, StoreOperation.class);
+      List.of(
+          StoreCluster.class,
+          StoreMember.class,
+          StoreOperation.class,
+          StoreBackup.class,
+          StoreBackupSchedule.class);
 
   private static final CRDPostProcessor COMPLETION =
       new CRDPostProcessor() {

@@ -28,6 +28,12 @@ public final class Labels {
   /// has switched to https, but never the reverse.
   public static final String PEER_SCHEME = "kvorum.io/peer-scheme";
 
+  /// On a Job and its Pods: the name of the cluster that it works for.
+  public static final String JOB_OF = "kvorum.io/job-of";
+
+  /// On a Job: the UID of the object that it was made for.
+  public static final String OWNER_UID = "kvorum.io/owner-uid";
+
   public static final String RESERVED_PREFIX = "kvorum.io/";
 
   /// Delays the deletion of a StoreCluster until the operator has applied the retention policy.

@@ -39,6 +39,11 @@ public record PodPolicy(
     if (settings.podTemplate().spec() != null) {
       fields.add("spec.podTemplate.spec");
     }
+    return refusalOfFields(fields);
+  }
+
+  /// The reason why these overrides are forbidden; empty if they are allowed or there are none.
+  String refusalOfFields(List<String> fields) {
     return allowsOverrides || fields.isEmpty()
         ? ""
         : "the operator runs with --allow-pod-overrides=false; remove " + String.join(", ", fields);

@@ -14,6 +14,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.PodSecurityContext;
 import io.fabric8.kubernetes.api.model.PodSecurityContextBuilder;
+import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.TopologySpreadConstraint;
 import io.fabric8.kubernetes.api.model.TopologySpreadConstraintBuilder;
 import io.fabric8.kubernetes.api.model.Volume;
@@ -90,9 +91,13 @@ public final class PodTemplate {
     if (!refusal.isEmpty() || (patch == null && policy.allowedImages().isEmpty())) {
       return refusal;
     }
-    Pod own = new PodTemplate(settings, Scheme.HTTPS).own(placeholderPod(Scheme.HTTPS), "");
-    PodPatch patched = PodPatch.of(own.getSpec(), patch);
+    PodPatch patched = PodPatch.of(unpatched(settings), patch);
     return patched.spec() == null ? patched.fault() : policy.refusalOfImages(patched.spec());
+  }
+
+  /// The spec of a member's Pod before `spec.podTemplate.spec` is applied.
+  static PodSpec unpatched(ClusterSettings settings) {
+    return new PodTemplate(settings, Scheme.HTTPS).own(placeholderPod(Scheme.HTTPS), "").getSpec();
   }
 
   static Step.CreatePod placeholderPod(Scheme peerScheme) {
@@ -174,7 +179,7 @@ public final class PodTemplate {
         .build();
   }
 
-  private static Map<String, String> unreserved(@Nullable Map<String, String> extra) {
+  static Map<String, String> unreserved(@Nullable Map<String, String> extra) {
     return extra == null
         ? Map.of()
         : extra.entrySet().stream()

@@ -1,0 +1,78 @@
+package io.kvorum.crds;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import io.fabric8.generator.annotation.Pattern;
+import io.fabric8.generator.annotation.Required;
+import io.fabric8.generator.annotation.Size;
+import io.fabric8.generator.annotation.ValidationRule;
+import org.jspecify.annotations.Nullable;
+
+/// Where backups are kept: a bucket or a volume.
+@JsonIgnoreProperties(ignoreUnknown = true)
+@JsonInclude(JsonInclude.Include.NON_NULL)
+@ValidationRule(
+    value = "has(self.s3) != has(self.volume)",
+    message = "destination: set exactly one of s3 and volume")
+public record BackupDestination(
+    @JsonPropertyDescription("A bucket of any store with the S3 API.") @Nullable S3 s3,
+    @JsonPropertyDescription("A folder on a PersistentVolumeClaim.") @Nullable Claim volume) {
+
+  /// A relative path. No segment starts with a dot, so it cannot leave its folder.
+  static final String PATH = "^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$";
+
+  static final String OBJECT_NAME = "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$";
+
+  /// A bucket, and how to reach it.
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record S3(
+      @Required
+          @Size(min = 3, max = 255)
+          @Pattern("^[A-Za-z0-9][A-Za-z0-9_.-]*$")
+          @JsonPropertyDescription("Name of the bucket. It must exist.")
+          @Nullable String bucket,
+      @Size(max = 512)
+          @Pattern(PATH)
+          @JsonPropertyDescription(
+              "Folder in the bucket, such as prod/orders. Default: the top of the bucket.")
+          @Nullable String prefix,
+      @Size(max = 512)
+          @Pattern("^https?://[\\]\\[A-Za-z0-9_.:-]+(/[A-Za-z0-9_./-]*)?$")
+          @JsonPropertyDescription(
+              "URL of the S3 API, such as https://minio.example.org:9000. Default: AWS.")
+          @Nullable String endpoint,
+      @Size(max = 64)
+          @Pattern("^[A-Za-z0-9][A-Za-z0-9_-]*$")
+          @JsonPropertyDescription("Region of the bucket. Most stores other than AWS need none.")
+          @Nullable String region,
+      @JsonPropertyDescription(
+              "If true, the bucket is named in the URL's path and not in its host, as MinIO and Ceph usually need.")
+          @Nullable Boolean pathStyle,
+      @JsonPropertyDescription(
+              "Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Default: the identity of job.serviceAccountName.")
+          TlsPlaneSpec.@Nullable SecretRef credentialsSecretRef,
+      @JsonPropertyDescription(
+              "Secret whose key ca.crt holds the CA of the endpoint. Default: the public CAs.")
+          TlsPlaneSpec.@Nullable SecretRef caSecretRef,
+      @Size(max = 2048)
+          @Pattern("^[A-Za-z0-9][A-Za-z0-9_:/.-]*$")
+          @JsonPropertyDescription(
+              "ID, alias or ARN of the KMS key that encrypts the objects. Default: the bucket's setting.")
+          @Nullable String kmsKeyID) {}
+
+  /// A folder on a volume.
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record Claim(
+      @Required
+          @Size(max = 253)
+          @Pattern(OBJECT_NAME)
+          @JsonPropertyDescription("Name of a PersistentVolumeClaim in the same namespace.")
+          @Nullable String claimName,
+      @Size(max = 512)
+          @Pattern(PATH)
+          @JsonPropertyDescription("Folder on the volume. Default: its top.")
+          @Nullable String subPath) {}
+}

@@ -1,0 +1,283 @@
+package io.kvorum.operator.jobs;
+
+import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.EnvVar;
+import io.fabric8.kubernetes.api.model.EnvVarBuilder;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.KeyToPath;
+import io.fabric8.kubernetes.api.model.OwnerReference;
+import io.fabric8.kubernetes.api.model.OwnerReferenceBuilder;
+import io.fabric8.kubernetes.api.model.PodSpec;
+import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.api.model.Volume;
+import io.fabric8.kubernetes.api.model.VolumeBuilder;
+import io.fabric8.kubernetes.api.model.VolumeMount;
+import io.fabric8.kubernetes.api.model.VolumeMountBuilder;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.api.model.batch.v1.JobBuilder;
+import io.kvorum.crds.BackupDestination;
+import io.kvorum.crds.BackupJobSpec;
+import io.kvorum.crds.TlsPlaneSpec;
+import io.kvorum.operator.plan.Naming;
+import io.kvorum.operator.plan.Scheme;
+import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.pods.JobPod;
+import io.kvorum.operator.pods.Labels;
+import io.kvorum.operator.pods.Plane;
+import io.kvorum.operator.store.MemberEndpoint;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Builds a Job that runs one command of `ctl`. The command writes its result to the container's
+/// termination message, where [Jobs] reads it.
+public final class CtlJob {
+
+  /// An empty folder that the command may fill, for `--work-dir`.
+  public static final String WORK_DIR = "/var/lib/kvorum-work";
+
+  /// The exit code with which `ctl` reports a failure, after its own retries.
+  static final int REPORTED_FAILURE = 1;
+
+  private static final String CLAIMS = "/mnt/claims/";
+  private static final String CLIENT_TLS_MOUNT = "/etc/kvorum/tls/client";
+  private static final String S3_CA_MOUNT = "/etc/kvorum/tls/s3";
+  private static final Duration DEFAULT_DEADLINE = Duration.ofHours(2);
+
+  /// How often Kubernetes replaces a Pod that was killed or evicted.
+  private static final int BACKOFF_LIMIT = 3;
+
+  /// A Job's name becomes a label value, which has at most 63 characters.
+  private static final int NAME_LENGTH = 63;
+
+  private static final int UID_LENGTH = 8;
+
+  private final ClusterSettings settings;
+  private final BackupJobSpec options;
+  private final List<String> command = new ArrayList<>();
+  private final List<String> flags = new ArrayList<>();
+  private final List<EnvVar> variables = new ArrayList<>();
+  private final List<Volume> volumes = new ArrayList<>();
+  private final List<VolumeMount> mounts = new ArrayList<>();
+  private boolean mountsUsersClaim;
+
+  /// Starts a Job for a cluster. `command` is what follows `ctl`, such as `backup` and a URI.
+  public CtlJob(ClusterSettings settings, @Nullable BackupJobSpec options, List<String> command) {
+    this.settings = settings;
+    this.options = Objects.requireNonNullElse(options, BackupJobSpec.DEFAULT);
+    this.command.addAll(command);
+    mount(new VolumeBuilder().withName("tmp").withNewEmptyDir().endEmptyDir(), "/tmp", false);
+    mount(workVolume(this.options.workVolume()), WORK_DIR, false);
+  }
+
+  /// A name that differs for each owner, even for two owners that had the same name.
+  ///
+  /// @param purpose one short word, such as `backup`
+  public static String name(HasMetadata owner, String purpose) {
+    String uid = owner.getMetadata().getUid();
+    String end = "-" + purpose + "-" + uid.substring(0, Math.min(UID_LENGTH, uid.length()));
+    String name = owner.getMetadata().getName().replace('.', '-');
+    return name.substring(0, Math.min(name.length(), NAME_LENGTH - end.length())) + end;
+  }
+
+  /// The destination as the command sees it. It has no slash at the end.
+  public static String uri(BackupDestination destination) {
+    BackupDestination.S3 s3 = destination.s3();
+    if (s3 != null) {
+      return joined("s3://" + s3.bucket(), s3.prefix());
+    }
+    BackupDestination.Claim volume = Objects.requireNonNull(destination.volume());
+    return joined(CLAIMS + volume.claimName(), volume.subPath());
+  }
+
+  private static String joined(String top, @Nullable String path) {
+    return (top + "/" + Objects.requireNonNullElse(path, "")).replaceFirst("/$", "");
+  }
+
+  /// How long a Job with these options may take.
+  public static Duration deadline(@Nullable BackupJobSpec options) {
+    Long seconds = options == null ? null : options.activeDeadlineSeconds();
+    return seconds == null ? DEFAULT_DEADLINE : Duration.ofSeconds(seconds);
+  }
+
+  /// Adds `--name=value`, unless the value is null. As one argument, no value can become a flag.
+  public void flag(String name, @Nullable Object value) {
+    if (value != null) {
+      flags.add("--" + name + "=" + value);
+    }
+  }
+
+  /// Adds the flags, credentials and volumes that the command needs to reach [#uri].
+  public void reach(BackupDestination destination) {
+    BackupDestination.S3 s3 = destination.s3();
+    if (s3 == null) {
+      String claim = Objects.requireNonNull(destination.volume()).claimName();
+      mountClaim(Objects.requireNonNull(claim), CLAIMS + claim, false);
+      mountsUsersClaim = true;
+      return;
+    }
+    flag("s3-endpoint", s3.endpoint());
+    flag("s3-region", s3.region());
+    flag("s3-path-style", s3.pathStyle());
+    flag("s3-kms-key", s3.kmsKeyID());
+    for (String key : List.of("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")) {
+      variable(key, s3.credentialsSecretRef(), key);
+    }
+    if (s3.caSecretRef() != null) {
+      mountSecret("s3-ca", s3.caSecretRef().name(), S3_CA_MOUNT, List.of("ca.crt"));
+      flag("s3-cacert", S3_CA_MOUNT + "/ca.crt");
+    }
+  }
+
+  /// Adds the endpoints of these members, and the certificate and password that they ask for.
+  public void connect(List<String> members, TlsPlaneSpec.@Nullable SecretRef login) {
+    Naming naming = settings.naming();
+    Scheme scheme = ClusterSettings.scheme(settings.tls(Plane.CLIENT));
+    flag(
+        "endpoints",
+        members.stream()
+            .map(each -> naming.clientUrl(each, scheme))
+            .collect(Collectors.joining(",")));
+    if (scheme == Scheme.HTTPS) {
+      mountSecret(
+          "client-tls",
+          Plane.CLIENT.bundle(naming),
+          CLIENT_TLS_MOUNT,
+          MemberEndpoint.Certificates.KEYS);
+      flag("cacert", CLIENT_TLS_MOUNT + "/ca.crt");
+      flag("cert", CLIENT_TLS_MOUNT + "/tls.crt");
+      flag("key", CLIENT_TLS_MOUNT + "/tls.key");
+    }
+    variable("ETCDCTL_USER", login, "username");
+    variable("ETCDCTL_PASSWORD", login, "password");
+  }
+
+  /// Mounts a claim that the operator chose, such as a member's.
+  public void mountClaim(String claim, String path, boolean readOnly) {
+    mount(
+        new VolumeBuilder()
+            .withName("claim-" + volumes.size())
+            .withNewPersistentVolumeClaim(claim, readOnly ? true : null),
+        path,
+        readOnly);
+  }
+
+  /// The reason why the operator's limits forbid the Job; empty if they allow it.
+  public String refusal() {
+    return new JobPod(settings, options).refusal(mountsUsersClaim);
+  }
+
+  /// Builds the Job. Kubernetes deletes it with its owner.
+  public Job build(HasMetadata owner, String name) {
+    var pod = new JobPod(settings, options);
+    PodSpec spec = pod.spec();
+    spec.setVolumes(List.copyOf(volumes));
+    Container container = spec.getContainers().getFirst();
+    container.setArgs(arguments());
+    container.setEnv(List.copyOf(variables));
+    container.setVolumeMounts(List.copyOf(mounts));
+    return new JobBuilder()
+        .withNewMetadata()
+        .withName(name)
+        .withNamespace(settings.naming().namespace())
+        .addToLabels(Labels.JOB_OF, settings.naming().cluster())
+        .addToLabels(Labels.OWNER_UID, owner.getMetadata().getUid())
+        .withOwnerReferences(reference(owner))
+        .endMetadata()
+        .withNewSpec()
+        .withBackoffLimit(BACKOFF_LIMIT)
+        .withActiveDeadlineSeconds(deadline(options).toSeconds())
+        .withNewPodFailurePolicy()
+        .addNewRule()
+        .withAction("FailJob")
+        .withNewOnExitCodes()
+        .withOperator("In")
+        .withValues(REPORTED_FAILURE)
+        .endOnExitCodes()
+        .endRule()
+        .endPodFailurePolicy()
+        .withNewTemplate()
+        .withMetadata(pod.metadata())
+        .withSpec(spec)
+        .endTemplate()
+        .endSpec()
+        .build();
+  }
+
+  /// The reference that makes an object the controller of another.
+  public static OwnerReference reference(HasMetadata owner) {
+    return new OwnerReferenceBuilder()
+        .withApiVersion(owner.getApiVersion())
+        .withKind(owner.getKind())
+        .withName(owner.getMetadata().getName())
+        .withUid(owner.getMetadata().getUid())
+        .withController(true)
+        .withBlockOwnerDeletion(false)
+        .build();
+  }
+
+  /// Kubernetes would replace `$(NAME)` in an argument with a variable, such as a secret key.
+  private List<String> arguments() {
+    return Stream.of(command, flags, List.of("--result-file=/dev/termination-log"))
+        .flatMap(List::stream)
+        .map(argument -> argument.replace("$", "$$"))
+        .toList();
+  }
+
+  private void variable(String name, TlsPlaneSpec.@Nullable SecretRef secret, String key) {
+    if (secret != null) {
+      variables.add(
+          new EnvVarBuilder()
+              .withName(name)
+              .withNewValueFrom()
+              .withNewSecretKeyRef(key, secret.name(), null)
+              .endValueFrom()
+              .build());
+    }
+  }
+
+  private void mountSecret(String name, @Nullable String secret, String path, List<String> keys) {
+    mount(
+        new VolumeBuilder()
+            .withName(name)
+            .withNewSecret()
+            .withSecretName(secret)
+            .withItems(keys.stream().map(key -> new KeyToPath(key, null, key)).toList())
+            .endSecret(),
+        path,
+        true);
+  }
+
+  private void mount(VolumeBuilder volume, String path, boolean readOnly) {
+    volumes.add(volume.build());
+    mounts.add(
+        new VolumeMountBuilder()
+            .withName(volume.getName())
+            .withMountPath(path)
+            .withReadOnly(readOnly ? true : null)
+            .build());
+  }
+
+  private static VolumeBuilder workVolume(BackupJobSpec.@Nullable WorkVolume asked) {
+    VolumeBuilder volume = new VolumeBuilder().withName("work");
+    if (asked == null) {
+      return volume.withNewEmptyDir().endEmptyDir();
+    }
+    return volume
+        .withNewEphemeral()
+        .withNewVolumeClaimTemplate()
+        .withNewSpec()
+        .withAccessModes("ReadWriteOnce")
+        .withStorageClassName(asked.storageClassName())
+        .withNewResources()
+        .addToRequests("storage", new Quantity(asked.size()))
+        .endResources()
+        .endSpec()
+        .endVolumeClaimTemplate()
+        .endEphemeral();
+  }
+}

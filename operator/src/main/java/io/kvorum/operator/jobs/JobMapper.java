@@ -1,0 +1,173 @@
+package io.kvorum.operator.jobs;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import io.fabric8.kubernetes.api.model.ContainerState;
+import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
+import io.fabric8.kubernetes.api.model.ContainerStatus;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodCondition;
+import io.fabric8.kubernetes.api.model.PodStatus;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.api.model.batch.v1.JobCondition;
+import io.kvorum.operator.pods.JobPod;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/// Converts a Job and its Pods to a [JobState].
+///
+/// The container's end counts before the Job's, because an injected sidecar may keep the Pod
+/// running.
+final class JobMapper {
+
+  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final Set<String> STARTING = Set.of("ContainerCreating", "PodInitializing");
+  private static final Pattern REASON = Pattern.compile("[A-Z][A-Za-z]{0,63}");
+
+  private JobMapper() {}
+
+  /// Finds the state. `warning` gives the newest Warning about an object, or an empty text.
+  static JobState state(Job job, List<Pod> pods, Function<HasMetadata, String> warning) {
+    List<Pod> newestFirst =
+        pods.stream()
+            .sorted(
+                Comparator.comparing((Pod pod) -> pod.getMetadata().getCreationTimestamp())
+                    .reversed())
+            .toList();
+    Optional<JobState> reported =
+        newestFirst.stream().flatMap(pod -> report(pod).stream()).findFirst();
+    if (reported.isPresent()) {
+      return reported.get();
+    }
+    String name = job.getMetadata().getName();
+    if (condition(job, "Complete").isPresent()) {
+      return new JobState.Failed(
+          "ResultLost", "the Pod of Job " + name + " was deleted before its result was read", true);
+    }
+    Optional<JobCondition> failed = condition(job, "Failed");
+    if (failed.isPresent()) {
+      return failure(job, failed.get(), newestFirst);
+    }
+    return newestFirst.stream()
+        .filter(pod -> end(pod).isEmpty() && !"Failed".equals(status(pod).getPhase()))
+        .findFirst()
+        .map(pod -> unfinished(name, pod, warning))
+        .orElseGet(() -> waiting(name, warning.apply(job)));
+  }
+
+  /// What the command itself said; empty if it has not ended, or was killed.
+  private static Optional<JobState> report(Pod pod) {
+    return end(pod)
+        .filter(end -> end.getExitCode() == 0 || end.getExitCode() == CtlJob.REPORTED_FAILURE)
+        .map(end -> report(pod.getMetadata().getName(), end));
+  }
+
+  private static JobState report(String pod, ContainerStateTerminated end) {
+    JsonNode result = parse(Objects.requireNonNullElse(end.getMessage(), ""));
+    JsonNode error = result.path("error");
+    if (end.getExitCode() == 0 && result.isObject() && error.isMissingNode()) {
+      return new JobState.Succeeded(result);
+    }
+    String reason = error.path("reason").asText();
+    if (REASON.matcher(reason).matches()) {
+      return new JobState.Failed(
+          reason, error.path("message").asText(), error.path("retry").asBoolean());
+    }
+    return new JobState.Failed(
+        "NoResult",
+        ("ctl ended with exit code %d and no result; see kubectl logs %s."
+                + " If its image is too old for the command, set job.image")
+            .formatted(end.getExitCode(), pod),
+        true);
+  }
+
+  private static JsonNode parse(String text) {
+    try {
+      return JSON.readTree(text);
+    } catch (JsonProcessingException _) {
+      return MissingNode.getInstance();
+    }
+  }
+
+  private static JobState failure(Job job, JobCondition failed, List<Pod> newestFirst) {
+    String name = job.getMetadata().getName();
+    if ("DeadlineExceeded".equals(failed.getReason())) {
+      return new JobState.Failed(
+          "DeadlineExceeded",
+          "Job %s did not finish in %d seconds; see its Events, or raise job.activeDeadlineSeconds"
+              .formatted(name, job.getSpec().getActiveDeadlineSeconds()),
+          true);
+    }
+    Optional<Pod> last = newestFirst.stream().findFirst();
+    Optional<ContainerStateTerminated> end = last.flatMap(JobMapper::end);
+    if (end.filter(each -> "OOMKilled".equals(each.getReason())).isPresent()) {
+      return new JobState.Failed(
+          "OutOfMemory", "Job " + name + " ran out of memory; raise it in job.resources", false);
+    }
+    String why =
+        last.map(pod -> status(pod).getMessage())
+            .or(() -> end.map(ContainerStateTerminated::getMessage))
+            .or(() -> end.map(each -> "exit code " + each.getExitCode()))
+            .orElseGet(failed::getMessage);
+    return new JobState.Failed(
+        "JobFailed", "Job %s failed: %s; see kubectl describe job %1$s".formatted(name, why), true);
+  }
+
+  private static JobState unfinished(String job, Pod pod, Function<HasMetadata, String> warning) {
+    if (container(pod).map(ContainerState::getRunning).isPresent()) {
+      return new JobState.Running();
+    }
+    Optional<String> unscheduled =
+        status(pod).getConditions().stream()
+            .filter(
+                each -> "PodScheduled".equals(each.getType()) && "False".equals(each.getStatus()))
+            .findFirst()
+            .map(PodCondition::getMessage)
+            // The scheduler says this of every Pod until its volume is provisioned.
+            .filter(message ->
+                !message.contains("unbound immediate") && !message.contains("ephemeral volume"));
+    Optional<String> refused =
+        container(pod)
+            .map(ContainerState::getWaiting)
+            .filter(each -> each.getReason() != null && !STARTING.contains(each.getReason()))
+            .map(each -> Objects.requireNonNullElse(each.getMessage(), each.getReason()));
+    return waiting(job, unscheduled.or(() -> refused).orElseGet(() -> warning.apply(pod)));
+  }
+
+  private static JobState waiting(String job, String obstacle) {
+    return obstacle.isEmpty()
+        ? new JobState.Waiting("JobStarting", "Job " + job + " is starting", false)
+        : new JobState.Waiting("JobCannotStart", "Job " + job + " cannot start: " + obstacle, true);
+  }
+
+  private static Optional<JobCondition> condition(Job job, String type) {
+    return Stream.ofNullable(job.getStatus())
+        .flatMap(status -> status.getConditions().stream())
+        .filter(each -> type.equals(each.getType()) && "True".equals(each.getStatus()))
+        .findFirst();
+  }
+
+  private static Optional<ContainerStateTerminated> end(Pod pod) {
+    return container(pod).map(ContainerState::getTerminated);
+  }
+
+  private static Optional<ContainerState> container(Pod pod) {
+    return status(pod).getContainerStatuses().stream()
+        .filter(each -> JobPod.CONTAINER.equals(each.getName()))
+        .findFirst()
+        .map(ContainerStatus::getState);
+  }
+
+  private static PodStatus status(Pod pod) {
+    return Objects.requireNonNullElseGet(pod.getStatus(), PodStatus::new);
+  }
+}

@@ -1,0 +1,118 @@
+package io.kvorum.operator.jobs;
+
+import io.fabric8.kubernetes.api.model.DeletionPropagation;
+import io.fabric8.kubernetes.api.model.Event;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.operator.pods.Labels;
+import java.net.HttpURLConnection;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Creates, reads and deletes the Jobs of one owner. It uses no cache: Jobs are few and short, and
+/// a stale read could repeat one.
+public final class Jobs {
+
+  /// A Job or Pod that has not started after this time may have an Event that says why.
+  private static final Duration SLOW_TO_START = Duration.ofSeconds(20);
+
+  private final KubernetesClient client;
+  private final HasMetadata owner;
+  private final String namespace;
+
+  public Jobs(KubernetesClient client, HasMetadata owner) {
+    this.client = client;
+    this.owner = owner;
+    this.namespace = owner.getMetadata().getNamespace();
+  }
+
+  /// Reads a Job's state. A Job of another owner counts as a failure, and is never used.
+  public JobState state(String name, Instant now) {
+    Job job = get(name);
+    if (job == null) {
+      return new JobState.Absent();
+    }
+    if (!isOwn(job)) {
+      return new JobState.Failed(
+          "NameTaken",
+          "Job %s exists and was not made for this %s; delete it".formatted(name, owner.getKind()),
+          true);
+    }
+    if (job.isMarkedForDeletion()) {
+      return new JobState.Waiting(
+          "JobStarting", "the previous Job " + name + " is being deleted", false);
+    }
+    List<Pod> pods =
+        client.pods().inNamespace(namespace).withLabel("job-name", name).list().getItems().stream()
+            .filter(pod -> pod.hasOwnerReferenceFor(job))
+            .toList();
+    return JobMapper.state(job, pods, object -> warning(object, now));
+  }
+
+  /// Creates a Job. It is fine if the name exists: [#state] tells whose it is.
+  ///
+  /// @throws KubernetesClientException if Kubernetes refuses it
+  public void create(Job job) {
+    try {
+      client.resource(job).create();
+    } catch (KubernetesClientException e) {
+      if (e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
+        throw e;
+      }
+    }
+  }
+
+  /// Deletes a Job, if it is the owner's. The Job stays visible until its Pods are gone.
+  ///
+  /// @return whether the owner has no such Job any more
+  public boolean delete(String name) {
+    Job job = get(name);
+    if (job == null || !isOwn(job)) {
+      return true;
+    }
+    if (!job.isMarkedForDeletion()) {
+      client.resource(job).withPropagationPolicy(DeletionPropagation.FOREGROUND).delete();
+    }
+    return false;
+  }
+
+  private @Nullable Job get(String name) {
+    return client.batch().v1().jobs().inNamespace(namespace).withName(name).get();
+  }
+
+  private boolean isOwn(Job job) {
+    return owner.getMetadata().getUid().equals(job.getMetadata().getLabels().get(Labels.OWNER_UID));
+  }
+
+  private String warning(HasMetadata object, Instant now) {
+    Instant created = Instant.parse(object.getMetadata().getCreationTimestamp());
+    if (Duration.between(created, now).abs().compareTo(SLOW_TO_START) < 0) {
+      return "";
+    }
+    return client
+        .v1()
+        .events()
+        .inNamespace(namespace)
+        .withField("involvedObject.uid", object.getMetadata().getUid())
+        .list()
+        .getItems()
+        .stream()
+        .max(Comparator.comparing(Jobs::time))
+        .filter(event -> "Warning".equals(event.getType()))
+        .map(Event::getMessage)
+        .orElse("");
+  }
+
+  /// The scheduler's Events have no `lastTimestamp`.
+  private static String time(Event event) {
+    return Objects.requireNonNullElse(
+        event.getLastTimestamp(), event.getMetadata().getCreationTimestamp());
+  }
+}
