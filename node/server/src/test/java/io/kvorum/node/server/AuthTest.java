@@ -15,6 +15,7 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.auth.Permission;
 import io.kvorum.node.proto.election.ElectionGrpc;
 import io.kvorum.node.proto.election.LeaderRequest;
@@ -291,7 +292,8 @@ class AuthTest {
               MaintenanceGrpc.getServiceDescriptor(),
               AuthGrpc.getServiceDescriptor(),
               LockGrpc.getServiceDescriptor(),
-              ElectionGrpc.getServiceDescriptor())) {
+              ElectionGrpc.getServiceDescriptor(),
+              ArchiveGrpc.getServiceDescriptor())) {
         for (MethodDescriptor<?, ?> method : service.getMethods()) {
           String nobody = new AnyCall<>(node, "", method).end();
           String somebody = new AnyCall<>(node, user, method).end();

@@ -3,21 +3,36 @@ package io.kvorum.node.backup.etcd;
 import io.kvorum.node.backup.bolt.BoltRows;
 import io.kvorum.node.backup.bolt.BoltTotals;
 import io.kvorum.node.core.kv.read.ChangeSizes;
-import io.kvorum.node.core.kv.read.HistoryWalk;
+import io.kvorum.node.core.kv.read.ChangeWalk;
 import io.kvorum.node.core.kv.read.ReadView;
 
 /// The changes in history order. If the current revision is above all of them, because a restore
 /// skipped revisions, an empty row records it. etcd's own tools do the same.
 final class ChangeRows implements BoltRows {
 
-  private final HistoryWalk walk;
+  private final ChangeWalk walk;
   private final long current;
-  private long last = 1;
+  private long last;
   private boolean isOnLast;
 
   ChangeRows(ReadView view) {
-    walk = view.history();
-    current = view.revision();
+    this(view.history(), 1, view.revision());
+  }
+
+  /// The changes from a revision on.
+  ChangeRows(ReadView view, long firstRevision) {
+    this(view.changes(firstRevision), Math.max(1, firstRevision - 1), view.revision());
+  }
+
+  private ChangeRows(ChangeWalk walk, long last, long current) {
+    this.walk = walk;
+    this.last = last;
+    this.current = current;
+  }
+
+  /// The revision of the current row.
+  long revision() {
+    return isOnLast ? current : last;
   }
 
   /// Counts the rows and their bytes.

@@ -44,15 +44,24 @@ public record EtcdBuckets(
   public List<BoltBucket> all() {
     return List.of(
         bucket("alarm", alarms()),
-        bucket(AUTH, auth()),
-        bucket(AUTH_ROLES, roles()),
-        bucket(AUTH_USERS, users()),
+        bucket(AUTH, auth(view)),
+        bucket(AUTH_ROLES, roles(view)),
+        bucket(AUTH_USERS, users(view)),
         bucket("cluster", clusterRows()),
         new BoltBucket(KEY, ChangeRows.totals(view), () -> new ChangeRows(view)),
-        bucket(LEASE, leases()),
+        bucket(LEASE, leases(view)),
         bucket("members", members()),
         bucket("members_removed", removed()),
         bucket(META, meta()));
+  }
+
+  /// Returns the buckets that have no history: those of leases, users and roles.
+  static List<BoltBucket> leasesAndAccounts(ReadView view) {
+    return List.of(
+        bucket(AUTH, auth(view)),
+        bucket(AUTH_ROLES, roles(view)),
+        bucket(AUTH_USERS, users(view)),
+        bucket(LEASE, leases(view)));
   }
 
   private static BoltBucket bucket(String name, Map<byte[], byte[]> rows) {
@@ -74,14 +83,14 @@ public record EtcdBuckets(
     return rows;
   }
 
-  private Map<byte[], byte[]> auth() {
+  private static Map<byte[], byte[]> auth(ReadView view) {
     Map<byte[], byte[]> rows = rows();
     rows.put(utf8(AUTH_ENABLED), view.accounts().enabled() ? ON : OFF);
     rows.put(utf8(AUTH_REVISION), EtcdRows.number(view.accounts().revision()));
     return rows;
   }
 
-  private Map<byte[], byte[]> roles() {
+  private static Map<byte[], byte[]> roles(ReadView view) {
     Map<byte[], byte[]> rows = rows();
     for (AuthRole role : view.accounts().roles()) {
       rows.put(utf8(role.name()), AccountRows.value(role));
@@ -89,7 +98,7 @@ public record EtcdBuckets(
     return rows;
   }
 
-  private Map<byte[], byte[]> users() {
+  private static Map<byte[], byte[]> users(ReadView view) {
     Map<byte[], byte[]> rows = rows();
     for (User user : view.accounts().users()) {
       rows.put(utf8(user.name()), AccountRows.value(user));
@@ -110,7 +119,7 @@ public record EtcdBuckets(
     return rows;
   }
 
-  private Map<byte[], byte[]> leases() {
+  private static Map<byte[], byte[]> leases(ReadView view) {
     Map<byte[], byte[]> rows = rows();
     for (Lease lease : view.leases()) {
       rows.put(EtcdRows.number(lease.id()), EtcdRows.leaseValue(lease));

@@ -7,6 +7,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.kv.read.ChangeWalk;
 import io.kvorum.node.core.kv.read.HistoryWalk;
 import io.kvorum.node.core.kv.read.WalkedChange;
 import io.kvorum.node.proto.etcd.AlarmMember;
@@ -113,7 +114,7 @@ final class EtcdRows {
     return number == 0 ? 0 : 1 + CodedOutputStream.computeUInt64SizeNoTag(number);
   }
 
-  static void writeChangeValue(HistoryWalk change, byte[] into, int at) {
+  static void writeChangeValue(ChangeWalk change, byte[] into, int at) {
     int end = field(KEY_TAG, change.keyLength(), into, at);
     change.copyKey(into, end);
     end += change.keyLength();

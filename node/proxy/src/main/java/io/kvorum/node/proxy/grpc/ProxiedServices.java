@@ -5,6 +5,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.health.v1.HealthGrpc;
+import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.election.ElectionGrpc;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
@@ -30,6 +31,7 @@ final class ProxiedServices {
           AuthGrpc.getServiceDescriptor(),
           LockGrpc.getServiceDescriptor(),
           ElectionGrpc.getServiceDescriptor(),
+          ArchiveGrpc.getServiceDescriptor(),
           HealthGrpc.getServiceDescriptor());
 
   private ProxiedServices() {}

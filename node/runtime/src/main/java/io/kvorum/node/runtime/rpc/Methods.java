@@ -116,6 +116,10 @@ public final class Methods {
         Leader                HANDLER  no   REWRITE  election/leader
         Observe               HANDLER  no   REWRITE  election/observe
         Resign                HANDLER  no   CLEAR    election/resign
+      kvorum.Archive
+        Changes               ROOT     no   FORWARD
+        Hold                  ROOT     no   FORWARD
+        Holds                 ROOT     no   FORWARD
       grpc.health.v1.Health
         Check                 ANYONE   yes  FORWARD
         Watch                 ANYONE   yes  FORWARD

@@ -3,6 +3,7 @@ package io.kvorum.node.runtime.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.health.v1.HealthProto;
+import io.kvorum.node.proto.archive.ArchiveProto;
 import io.kvorum.node.proto.election.ElectionProto;
 import io.kvorum.node.proto.etcd.EtcdProto;
 import io.kvorum.node.proto.lock.LockProto;
@@ -22,6 +23,7 @@ final class MethodsTest {
                 EtcdProto.getDescriptor(),
                 LockProto.getDescriptor(),
                 ElectionProto.getDescriptor(),
+                ArchiveProto.getDescriptor(),
                 HealthProto.getDescriptor())
             .flatMap(file -> file.getServices().stream())
             .flatMap(service -> service.getMethods().stream())
@@ -36,6 +38,7 @@ final class MethodsTest {
         .filteredOn(method -> method.jsonPaths().isEmpty())
         .map(Method::name)
         .filteredOn(Methods::isRefusedOnPeerPort)
+        .filteredOn(name -> !name.startsWith("kvorum."))
         .containsExactly("etcdserverpb.KV/RangeStream");
     assertThat(Methods.all().stream().flatMap(method -> method.jsonPaths().stream()))
         .doesNotHaveDuplicates();

@@ -33,6 +33,7 @@ import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.server.api.PreconditionInterceptor;
 import io.kvorum.node.server.auth.Authentication;
 import io.kvorum.node.server.auth.OpenPeerPortWarning;
+import io.kvorum.node.server.backup.ArchiveService;
 import io.kvorum.node.server.comparison.StateComparison;
 import io.kvorum.node.server.comparison.StateHashes;
 import io.kvorum.node.server.config.MemberConfig;
@@ -378,6 +379,7 @@ final class MemberParts {
                         new Defragmentation(
                             () -> stateHolder.current().store().defragment(), backend.counters())),
                     new VersionTrailer(Version.product(), backend::featureLevel)),
+            new ArchiveService(backend),
             authentication.service(admission),
             new HealthStatusManager().getHealthService());
     return Stream.concat(own, concurrency.services().stream())

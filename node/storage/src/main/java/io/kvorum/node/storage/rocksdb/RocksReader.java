@@ -17,8 +17,6 @@ import org.rocksdb.Snapshot;
 /// Reads a snapshot of the store, or the newest state at each call.
 final class RocksReader implements KvStore.Snapshot {
 
-  private static final byte[] NOTHING = new byte[0];
-
   private final RocksStore store;
   private final @Nullable Snapshot snapshot;
   private final ReadOptions options;
@@ -86,9 +84,9 @@ final class RocksReader implements KvStore.Snapshot {
   }
 
   @Override
-  public KvStore.Cursor passing(Space space) {
+  public KvStore.Cursor passing(Space space, byte[] from, byte @Nullable [] to) {
     enter();
-    return new RocksCursor(this, space, NOTHING, null, new ReadOptions().setFillCache(false));
+    return new RocksCursor(this, space, from, to, new ReadOptions().setFillCache(false));
   }
 
   /// A snapshot already counts as a user of the store, so its reads finish even while the store is

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// Values are stored in key order. The walk therefore reads a few thousand changes at a time and
 /// looks their values up in key order: the next value is often one step away, and a seek costs
 /// twenty times as much. The buffer is bounded; values that do not fit are looked up individually.
-public final class HistoryWalk implements WalkedChange, AutoCloseable {
+public final class HistoryWalk implements ChangeWalk {
 
   /// One change.
   ///
@@ -113,14 +113,14 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
     }
   }
 
-  public HistoryWalk(KvStore.Reader reader) {
+  HistoryWalk(KvStore.Reader reader, long firstRevision) {
     this.reader = reader;
-    history = reader.passing(Space.HISTORY);
+    history = reader.passing(Space.HISTORY, Rows.historyKey(firstRevision, 0), null);
     live = new NearSearch(reader.passing(Space.LIVE));
     versions = new NearSearch(reader.passing(Space.VERSIONS));
   }
 
-  /// Moves to the next change; false when there is none.
+  @Override
   public boolean next() {
     if (at >= 0 && at < count) {
       slots[at].lateValue = null;
@@ -274,12 +274,12 @@ public final class HistoryWalk implements WalkedChange, AutoCloseable {
     return late == null ? values.array() : late;
   }
 
-  /// Copies the current key into the array at offset `from`.
+  @Override
   public void copyKey(byte[] into, int from) {
     System.arraycopy(keys.array(), slots[at].keyFrom, into, from, keyLength());
   }
 
-  /// Copies the current value into the array at offset `from`.
+  @Override
   public void copyValue(byte[] into, int from) {
     System.arraycopy(valueArray(), slots[at].valueFrom, into, from, valueLength());
   }

@@ -52,7 +52,12 @@ public interface KvStore {
     /// Returns a cursor over the whole space, for a one-time scan. The rows that it reads do not
     /// evict others from the cache.
     default Cursor passing(Space space) {
-      return cursor(space, new byte[0], null);
+      return passing(space, new byte[0], null);
+    }
+
+    /// Returns such a cursor over a part of the space, with bounds as in `cursor`.
+    default Cursor passing(Space space, byte[] from, byte @Nullable [] to) {
+      return cursor(space, from, to);
     }
   }
 

@@ -1,0 +1,99 @@
+package io.kvorum.node.server.backup;
+
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.kvorum.node.core.kv.read.ReadView;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// A response stream that is written from one view by a thread of its own, at the client's pace.
+final class BackupCall<T> {
+  private static final Logger LOG = LoggerFactory.getLogger(BackupCall.class);
+
+  /// Each stream occupies a core and keeps the store from dropping overwritten data.
+  static final int MAX_STREAMS = 4;
+
+  /// A message is sent once it reaches this size. On a cold JVM, thousands of small messages take a
+  /// second; hundreds of large ones do not.
+  static final int MESSAGE_BYTES = 256 << 10;
+
+  /// Bytes that may queue for the connection, so that the backup thread and the event loop do not
+  /// wake each other for every message.
+  private static final int QUEUED_BYTES = 256 << 10;
+
+  /// A client that reads nothing for this long is considered gone.
+  private static final long STALL_MILLIS = 300_000;
+
+  private final ServerCallStreamObserver<T> call;
+  private final Semaphore wakeUp = new Semaphore(0);
+
+  /// Takes over a call. gRPC allows that only before the call's handler returns.
+  BackupCall(ServerCallStreamObserver<T> call) {
+    this.call = call;
+    call.setOnReadyThreshold(QUEUED_BYTES);
+    call.setOnReadyHandler(wakeUp::release);
+    call.setOnCancelHandler(wakeUp::release);
+  }
+
+  /// Runs the writer on a new thread, then ends the call. The view is always closed.
+  ///
+  /// @param free has a permit for each stream that may still start
+  void start(Semaphore free, ReadView view, Runnable writer) {
+    if (free.tryAcquire()) {
+      Thread.ofPlatform().name("backup").daemon().start(() -> run(free, view, writer));
+    } else {
+      view.close();
+      fail(Status.RESOURCE_EXHAUSTED, "%d backups are already being sent".formatted(MAX_STREAMS));
+    }
+  }
+
+  private void run(Semaphore free, ReadView view, Runnable writer) {
+    try (view) {
+      writer.run();
+      call.onCompleted();
+    } catch (ReaderGoneException gone) {
+      LOG.info("a backup was not completed: {}", gone.getMessage());
+      fail(Status.DEADLINE_EXCEEDED, String.valueOf(gone.getMessage()));
+    } catch (RuntimeException failure) {
+      LOG.warn("a backup could not be sent", failure);
+      fail(Status.INTERNAL, "the backup failed");
+    } finally {
+      free.release();
+    }
+  }
+
+  private void fail(Status status, String description) {
+    if (!call.isCancelled()) {
+      call.onError(status.withDescription(description).asRuntimeException());
+    }
+  }
+
+  /// Waits until the client can take the message, and sends it. Only the writer calls this.
+  void send(T message) {
+    while (!call.isReady()) {
+      if (call.isCancelled()) {
+        throw new ReaderGoneException("the client cancelled it");
+      }
+      try {
+        if (!wakeUp.tryAcquire(STALL_MILLIS, TimeUnit.MILLISECONDS)) {
+          throw new ReaderGoneException("the client stopped reading");
+        }
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+        throw new ReaderGoneException("interrupted");
+      }
+    }
+    call.onNext(message);
+  }
+
+  /// The client has cancelled or stalled.
+  private static final class ReaderGoneException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    ReaderGoneException(String message) {
+      super(message, null, false, false);
+    }
+  }
+}
