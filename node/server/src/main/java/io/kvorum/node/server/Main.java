@@ -8,7 +8,7 @@ import io.kvorum.node.runtime.logging.LogProvider;
 import io.kvorum.node.runtime.logging.Logs;
 import io.kvorum.node.runtime.process.ProcessExit;
 import io.kvorum.node.runtime.process.Signals;
-import io.kvorum.node.server.backup.RestoreCommand;
+import io.kvorum.node.server.offline.RestoreCommand;
 import io.kvorum.node.server.member.RunningMember;
 import io.kvorum.node.server.member.StopReasons;
 import io.kvorum.node.server.peer.GrpcClusterProbe;

@@ -1,4 +1,4 @@
-package io.kvorum.node.server.backup;
+package io.kvorum.node.server.offline;
 
 import io.kvorum.node.runtime.config.ExitCode;
 import io.kvorum.node.runtime.config.StartFailure;

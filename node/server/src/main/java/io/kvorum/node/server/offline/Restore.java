@@ -1,4 +1,4 @@
-package io.kvorum.node.server.backup;
+package io.kvorum.node.server.offline;
 
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.backup.bolt.DamagedBoltException;
