@@ -8,9 +8,9 @@ import io.kvorum.node.runtime.logging.LogProvider;
 import io.kvorum.node.runtime.logging.Logs;
 import io.kvorum.node.runtime.process.ProcessExit;
 import io.kvorum.node.runtime.process.Signals;
-import io.kvorum.node.server.offline.RestoreCommand;
 import io.kvorum.node.server.member.RunningMember;
 import io.kvorum.node.server.member.StopReasons;
+import io.kvorum.node.server.offline.OfflineCommands;
 import io.kvorum.node.server.peer.GrpcClusterProbe;
 import java.security.Security;
 import java.util.List;
@@ -51,8 +51,8 @@ public final class Main {
     if (ProxyConfigReader.handles(arguments)) {
       return ProxyLauncher.run(arguments);
     }
-    return !arguments.isEmpty() && arguments.getFirst().equals(RestoreCommand.NAME)
-        ? RestoreCommand.run(arguments.subList(1, arguments.size()))
+    return OfflineCommands.handles(arguments)
+        ? OfflineCommands.run(arguments, System.out, System.err)
         : new NodeLauncher(RunningMember.START, new GrpcClusterProbe())
             .run(arguments, System.getenv());
   }

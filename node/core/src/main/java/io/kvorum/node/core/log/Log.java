@@ -29,8 +29,6 @@ import org.jspecify.annotations.Nullable;
 /// during a file operation.
 public final class Log implements LogView, AutoCloseable {
 
-  private static final int READ_WINDOW_BYTES = 64 << 10;
-
   /// The last bytes of a segment stay unused, so truncating it to its content always makes it
   /// shorter.
   private static final int NEVER_USED_BYTES = 8;
@@ -114,7 +112,8 @@ public final class Log implements LogView, AutoCloseable {
   /// @throws RefusedLogException if the log is another member's or a newer program's
   public static Log open(
       SegmentFiles files, LogOptions options, LogIdentity identity, Runnable requestMaintenance) {
-    return new Log(new Recovery(files, options, identity), files, options, requestMaintenance);
+    return new Log(
+        new Recovery(files, options, identity, false), files, options, requestMaintenance);
   }
 
   private Log(
@@ -146,10 +145,10 @@ public final class Log implements LogView, AutoCloseable {
     salt = newest.salt();
     contents = recovery.contents;
     segments.addAll(recovery.segments);
-    hardState = atLeast(recovery.hardState, contents.start().index());
+    recovered = recovery.recovered();
+    hardState = recovered.hardState();
     writtenHardState = hardState;
     nextSegment = recovery.highestNumber() + 1;
-    recovered = new Recovered(hardState, contents.start(), contents.last(), recovery.tornTail);
     pool = new SparePool(files, options);
     sealRecovered(recovery, newest);
   }
@@ -480,7 +479,6 @@ public final class Log implements LogView, AutoCloseable {
   private List<Entry> someEntries(long from, long until, long maxBytes) {
     Segment segment;
     LogContents.Mark mark;
-    int limit;
     synchronized (monitor) {
       if (from <= contents.start().index() || from > contents.lastIndex()) {
         return List.of();
@@ -492,19 +490,9 @@ public final class Log implements LogView, AutoCloseable {
       mark = contents.markFor(from);
       segment = segment(mark.place().segment());
       segment.readers++;
-      limit = (int) segment.file.size();
     }
     try {
-      var cursor =
-          new RecordCursor(
-              segment.file, segment.number, salt, mark.place().offset(), limit, READ_WINDOW_BYTES);
-      var reader = new EntryReader(from, Math.min(until, mark.until()), maxBytes);
-      List<Entry> entries = reader.read(cursor);
-      if (entries.isEmpty()) {
-        throw new DamagedLogException(
-            segment.file.path(), cursor.offset(), "the record of entry " + from + " is unreadable");
-      }
-      return entries;
+      return segment.read(salt, mark, from, until, maxBytes);
     } finally {
       synchronized (monitor) {
         segment.readers--;

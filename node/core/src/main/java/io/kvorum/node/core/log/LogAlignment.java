@@ -3,6 +3,7 @@ package io.kvorum.node.core.log;
 import io.kvorum.node.core.raft.HardState;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.MemberId;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Checks at startup that the log and the state fit together.
@@ -26,14 +27,33 @@ public final class LogAlignment {
   public static HardState align(
       Log log, String logPath, LogPosition applied, @Nullable LogPosition installed) {
     Recovered found = log.recovered();
+    if (continues(log::term, found, logPath, applied, installed)) {
+      return found.hardState();
+    }
+    HardState follows = following(found.hardState(), applied);
+    log.restart(applied, follows);
+    return follows;
+  }
+
+  /// Whether the log continues the state. If not, an installed snapshot has made the log obsolete.
+  ///
+  /// @param terms the term of each entry in the log
+  /// @throws DamagedLogException if the log or the state has lost data
+  static boolean continues(
+      LongUnaryOperator terms,
+      Recovered found,
+      String logPath,
+      LogPosition applied,
+      @Nullable LogPosition installed) {
     if (found.start().index() > applied.index()) {
       throw new DamagedLogException(
           logPath,
           "the log begins after entry %s (term/index), but the state ends at %s: the state database has lost synced data"
               .formatted(found.start(), applied));
     }
-    if (holds(log, found, applied)) {
-      return found.hardState();
+    if (found.last().index() >= applied.index()
+        && terms.applyAsLong(applied.index()) == applied.term()) {
+      return true;
     }
     if (!applied.equals(installed)) {
       throw new DamagedLogException(
@@ -41,19 +61,12 @@ public final class LogAlignment {
           "the log ends at %s (term/index) and lacks entry %s, which the state has applied: synced entries and votes are lost"
               .formatted(found.last(), applied));
     }
-    HardState follows = following(found.hardState(), applied);
-    log.restart(applied, follows);
-    return follows;
-  }
-
-  private static boolean holds(Log log, Recovered found, LogPosition position) {
-    return found.last().index() >= position.index()
-        && log.term(position.index()) == position.term();
+    return false;
   }
 
   /// The hard state after a snapshot. It keeps the term and vote unless the snapshot's term is
   /// newer, and commits up to the snapshot.
-  private static HardState following(HardState before, LogPosition snapshot) {
+  static HardState following(HardState before, LogPosition snapshot) {
     boolean knewTerm = before.term() >= snapshot.term();
     return new HardState(
         knewTerm ? before.term() : snapshot.term(),

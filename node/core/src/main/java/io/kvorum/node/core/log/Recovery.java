@@ -25,6 +25,7 @@ final class Recovery {
 
   private final SegmentFiles files;
   private final LogIdentity identity;
+  private final boolean growing;
   private final TreeMap<Long, SegmentFile> found = new TreeMap<>();
   private final ArrayList<Chained> chain = new ArrayList<>();
 
@@ -39,7 +40,11 @@ final class Recovery {
 
   private record Chained(SegmentHeader header, int crc, SegmentFile file) {}
 
-  Recovery(SegmentFiles files, LogOptions options, LogIdentity identity) {
+  /// Scans the log.
+  ///
+  /// @param growing whether a member is writing it; records after its end then prove no damage
+  Recovery(SegmentFiles files, LogOptions options, LogIdentity identity, boolean growing) {
+    this.growing = growing;
     this.files = files;
     this.identity = identity;
     for (String name : files.names()) {
@@ -66,6 +71,16 @@ final class Recovery {
         "the commit index of a recovered log lies in it",
         hardState.commit(),
         contents.lastIndex());
+  }
+
+  /// What the scan found. Entries that were compacted away count as committed.
+  Recovered recovered() {
+    long commit = Math.max(hardState.commit(), contents.start().index());
+    return new Recovered(
+        new HardState(hardState.term(), hardState.vote(), commit),
+        contents.start(),
+        contents.last(),
+        tornTail);
   }
 
   /// The header of the newest segment.
@@ -179,7 +194,9 @@ final class Recovery {
     }
     end = new DiskOffset(number, cursor.offset());
     if (next == null) {
-      checkTail(cursor, segment.file);
+      if (!growing) {
+        checkTail(cursor, segment.file);
+      }
     } else if (cursor.offset() != limit || endCrc != next.header.previousCrc()) {
       throw new DamagedLogException(
           segment.file.path(),

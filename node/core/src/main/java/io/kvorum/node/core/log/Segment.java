@@ -1,10 +1,14 @@
 package io.kvorum.node.core.log;
 
+import io.kvorum.node.core.raft.Entry;
+import java.util.List;
+
 /// One open segment. The log's monitor guards its mutable fields.
 final class Segment {
 
   private static final String SUFFIX = ".log";
   private static final int NAME_DIGITS = 16;
+  private static final int READ_WINDOW_BYTES = 64 << 10;
 
   final long number;
   final SegmentFile file;
@@ -20,6 +24,20 @@ final class Segment {
     this.number = number;
     this.file = file;
     this.firstIndex = firstIndex;
+  }
+
+  /// Reads entries from the file, up to the end of a mark that covers `from`.
+  List<Entry> read(long salt, LogContents.Mark mark, long from, long until, long maxBytes) {
+    var cursor =
+        new RecordCursor(
+            file, number, salt, mark.place().offset(), (int) file.size(), READ_WINDOW_BYTES);
+    List<Entry> entries =
+        new EntryReader(from, Math.min(until, mark.until()), maxBytes).read(cursor);
+    if (entries.isEmpty()) {
+      throw new DamagedLogException(
+          file.path(), cursor.offset(), "the record of entry " + from + " is unreadable");
+    }
+    return entries;
   }
 
   static String name(long number) {

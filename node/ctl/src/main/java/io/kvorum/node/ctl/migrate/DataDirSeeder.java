@@ -4,7 +4,7 @@ import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.command.Invocation;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagValues;
-import io.kvorum.node.ctl.snapshot.RestoreProcess;
+import io.kvorum.node.ctl.snapshot.OfflineProcess;
 import io.kvorum.node.ctl.snapshot.SnapshotDownload;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +32,13 @@ final class DataDirSeeder {
       SnapshotDownload.save(source.each().getFirst(), backup, 0);
       invocation.printError("received %d bytes; restoring".formatted(Files.size(backup)));
       invocation.console().errors().flush();
-      RestoreProcess.run(invocation, RestoreProcess.MEMBER_FLAGS, backup.toString(), LEASE_GRACE);
+      OfflineProcess.run(
+              invocation,
+              OfflineProcess.MEMBER_FLAGS,
+              "restore-snapshot",
+              backup.toString(),
+              LEASE_GRACE)
+          .orFail();
     } finally {
       Files.deleteIfExists(backup);
     }

@@ -10,7 +10,7 @@ import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.flags.FlagSpec;
 import io.kvorum.node.ctl.flags.FlagValues;
-import io.kvorum.node.ctl.snapshot.RestoreProcess;
+import io.kvorum.node.ctl.snapshot.OfflineProcess;
 import java.io.IOException;
 import java.time.Duration;
 
@@ -73,7 +73,7 @@ public final class MigrateCommand {
               FlagSpec.number("max-txn-ops", OPERATIONS, "maximum operations per transaction"),
               FlagSpec.number("max-txn-bytes", BYTES, "maximum bytes per transaction"))
           .withFlags(SecondClusterFlags.flags("source-", "the source"))
-          .withFlags(RestoreProcess.MEMBER_FLAGS)
+          .withFlags(OfflineProcess.MEMBER_FLAGS)
           .withDetails(DETAILS);
 
   private MigrateCommand() {}

@@ -24,7 +24,7 @@ public final class SnapshotCommands {
 
   private static final List<FlagSpec> RESTORE_FLAGS =
       Stream.concat(
-              RestoreProcess.MEMBER_FLAGS.stream(),
+              OfflineProcess.MEMBER_FLAGS.stream(),
               Stream.of(
                   FlagSpec.toggle(
                       "skip-hash-check",
@@ -62,7 +62,8 @@ public final class SnapshotCommands {
                   SnapshotCommands::restore)
               .withFlags(RESTORE_FLAGS)
               .withDetails(
-                  "Restores keys, history and leases. Restore the same file for every member."));
+                  "Restores keys, history and leases. Restore the same file for every member."),
+          InspectCommand.INSPECT);
 
   private SnapshotCommands() {}
 
@@ -139,6 +140,7 @@ public final class SnapshotCommands {
 
   private static void restore(Invocation invocation) throws CtlFailure, IOException {
     invocation.requireArguments(1, "snapshot restore requires exactly one argument");
-    RestoreProcess.run(invocation, RESTORE_FLAGS, invocation.argument(0));
+    OfflineProcess.run(invocation, RESTORE_FLAGS, "restore-snapshot", invocation.argument(0))
+        .orFail();
   }
 }

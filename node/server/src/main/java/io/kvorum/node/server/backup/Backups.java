@@ -47,9 +47,7 @@ public final class Backups {
 
   private void write(ReadView view, BackupCall<SnapshotResponse> call) {
     long began = System.nanoTime();
-    String downgrade = DowngradeJob.target(view).orElse("");
-    var buckets = new EtcdBuckets(view, StateHolder.cluster(view), apiVersion, downgrade).all();
-    BoltImage image = BoltImage.layOut(buckets);
+    BoltImage image = image(view, apiVersion);
     LOG.info("sending a backup of {} bytes at revision {}", image.sizeBytes(), view.revision());
     var stream = new Stream(call, image.sizeBytes());
     image.writeTo(stream::accept);
@@ -57,6 +55,13 @@ public final class Backups {
     long took = System.nanoTime() - began;
     timings.took(took);
     LOG.info("sent the backup in {} ms", TimeUnit.NANOSECONDS.toMillis(took));
+  }
+
+  /// Lays out the backup of a view, without the hash that follows it.
+  public static BoltImage image(ReadView view, String apiVersion) {
+    String downgrade = DowngradeJob.target(view).orElse("");
+    return BoltImage.layOut(
+        new EtcdBuckets(view, StateHolder.cluster(view), apiVersion, downgrade).all());
   }
 
   /// Splits the file into messages, at the client's pace.

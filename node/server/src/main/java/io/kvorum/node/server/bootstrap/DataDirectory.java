@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /// The directory of one member, opened and locked by this process. Its layout is described in
@@ -22,6 +23,8 @@ import java.util.stream.Stream;
 /// <data-dir>/member/LOCK       locked by the running process, holds its id
 /// <data-dir>/member/FORMAT     version of this layout and of the files in it
 /// <data-dir>/member/IDENTITY   cluster id, member id, stage
+/// <data-dir>/member/RESTORING  the future IDENTITY, while a restore is unfinished
+/// <data-dir>/member/RESTORED   the result of the restore that made this directory
 /// <data-dir>/member/REMOVED    exists once the member was removed from its cluster
 /// <data-dir>/member/log/       segments (or --wal-dir)
 /// <data-dir>/member/state/     RocksDB
@@ -31,6 +34,11 @@ public final class DataDirectory implements AutoCloseable {
 
   /// The layout version that this program writes, and the newest it reads.
   static final int FORMAT = 1;
+
+  static final String RESTORING = "RESTORING";
+
+  /// A new file system has this folder in its root.
+  static final String LOST_AND_FOUND = "lost+found";
 
   private static final Set<PosixFilePermission> PRIVATE =
       PosixFilePermissions.fromString("rwx------");
@@ -46,20 +54,22 @@ public final class DataDirectory implements AutoCloseable {
 
   /// Creates missing directories and locks them. Fails if this member cannot use them.
   public static DataDirectory open(Path dataDirectory, Path logDirectory) {
+    return open(dataDirectory, logDirectory, DataDirectory::checkOwner);
+  }
+
+  /// Opens the directory with another check of whose data it holds. The check runs under the lock.
+  static DataDirectory open(Path dataDirectory, Path logDirectory, Consumer<DataDirectory> check) {
     Path member = dataDirectory.resolve("member");
     try {
       refuseForeign(dataDirectory, member);
       createPrivate(dataDirectory);
       createPrivate(member);
       createPrivate(logDirectory);
-      var directory =
-          new DataDirectory(
-              member,
-              new MemberConfig.Folders(
-                  logDirectory, member.resolve("state"), member.resolve("received")));
+      var directory = new DataDirectory(member, folders(member, logDirectory));
       boolean usable = false;
       try {
         directory.lockAndCheck();
+        check.accept(directory);
         usable = true;
       } finally {
         if (!usable) {
@@ -70,6 +80,11 @@ public final class DataDirectory implements AutoCloseable {
     } catch (IOException e) {
       throw failure("cannot use the data directory " + dataDirectory, e);
     }
+  }
+
+  static MemberConfig.Folders folders(Path member, Path logDirectory) {
+    return new MemberConfig.Folders(
+        logDirectory, member.resolve("state"), member.resolve("received"));
   }
 
   public MemberConfig.Folders folders() {
@@ -93,12 +108,6 @@ public final class DataDirectory implements AutoCloseable {
   /// Records that the member has joined its cluster. From now on the `initial-` flags are ignored.
   public void recordFormed() {
     record(StoredIdentity.Stage.FORMED);
-  }
-
-  /// Records the identity of a restored log and state. The member counts as joined.
-  public void recordRestored(Identity identity) {
-    write(
-        new StoredIdentity(identity.clusterId(), identity.memberId(), StoredIdentity.Stage.FORMED));
   }
 
   private void record(StoredIdentity.Stage stage) {
@@ -130,7 +139,10 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   Optional<StoredIdentity> stored() {
-    Path file = member.resolve("IDENTITY");
+    return stored(member.resolve("IDENTITY"));
+  }
+
+  static Optional<StoredIdentity> stored(Path file) {
     try {
       return Files.exists(file)
           ? Optional.of(StoredIdentity.decode(file, Files.readString(file)))
@@ -166,9 +178,18 @@ public final class DataDirectory implements AutoCloseable {
     if (!folders.log().startsWith(member)) {
       locks.add(DirectoryLock.acquire(folders.log()));
     }
-    checkFormat();
+    if (!Files.exists(member.resolve("FORMAT")) && !Files.exists(member.resolve("IDENTITY"))) {
+      AtomicFile.write(member.resolve("FORMAT"), FORMAT + "\n");
+    }
+    checkFormat(member);
     createPrivate(folders.state());
     createPrivate(folders.received());
+  }
+
+  private void checkOwner() {
+    if (stored().isEmpty() && Files.exists(member.resolve(RESTORING))) {
+      throw unfinishedRestore(member);
+    }
     if (Files.exists(member.resolve("REMOVED"))) {
       throw new StartFailure(
           ExitCode.REMOVED,
@@ -178,23 +199,31 @@ public final class DataDirectory implements AutoCloseable {
               + " directory, and add a new member if you need one");
     }
     if (stored().isEmpty() && (hasLog() || hasState())) {
-      throw new StartFailure(
-          ExitCode.DAMAGED_STATE,
-          "the data directory "
-              + member
-              + " contains data but no IDENTITY file, so it is unknown which member the data belongs to");
+      throw unknownOwner(member);
     }
   }
 
-  private void checkFormat() throws IOException {
+  static StartFailure unfinishedRestore(Path member) {
+    return new StartFailure(
+        ExitCode.DAMAGED_STATE,
+        "the data directory "
+            + member
+            + " holds an unfinished restore: repeat the restore with --if-missing");
+  }
+
+  static StartFailure unknownOwner(Path member) {
+    return new StartFailure(
+        ExitCode.DAMAGED_STATE,
+        "the data directory "
+            + member
+            + " contains data but no IDENTITY file, so it is unknown which member the data belongs to");
+  }
+
+  static void checkFormat(Path member) throws IOException {
     Path file = member.resolve("FORMAT");
     if (!Files.exists(file)) {
-      if (Files.exists(member.resolve("IDENTITY"))) {
-        throw new StartFailure(
-            ExitCode.DAMAGED_STATE, "the data directory " + member + " has no FORMAT file");
-      }
-      AtomicFile.write(file, FORMAT + "\n");
-      return;
+      throw new StartFailure(
+          ExitCode.DAMAGED_STATE, "the data directory " + member + " has no FORMAT file");
     }
     String text = Files.readString(file).strip();
     if (!text.matches("\\d{1,9}")) {
@@ -215,7 +244,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /// Rejects an etcd data directory. The directory names overlap, but the formats are incompatible.
-  private static void refuseForeign(Path dataDirectory, Path member) {
+  static void refuseForeign(Path dataDirectory, Path member) {
     for (Path foreign :
         List.of(member.resolve("wal"), member.resolve("snap"), dataDirectory.resolve("proxy"))) {
       if (Files.exists(foreign)) {
@@ -237,22 +266,26 @@ public final class DataDirectory implements AutoCloseable {
       }
       return;
     }
+    if (!Files.exists(AtomicFile.parent(directory))) {
+      // One level at a time, so that each is synced.
+      createPrivate(AtomicFile.parent(directory));
+    }
     Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(PRIVATE));
     AtomicFile.syncDirectory(AtomicFile.parent(directory));
   }
 
-  private static boolean hasFiles(Path directory) {
+  static boolean hasFiles(Path directory) {
     if (!Files.isDirectory(directory)) {
       return false;
     }
     try (Stream<Path> files = Files.list(directory)) {
-      return files.anyMatch(file -> !file.endsWith("LOCK"));
+      return files.anyMatch(file -> !file.endsWith("LOCK") && !file.endsWith(LOST_AND_FOUND));
     } catch (IOException e) {
       throw failure("cannot list " + directory, e);
     }
   }
 
-  private static StartFailure failure(String what, IOException e) {
+  static StartFailure failure(String what, IOException e) {
     boolean denied = e instanceof AccessDeniedException;
     return new StartFailure(
         denied ? ExitCode.FATAL : ExitCode.DISK_FAILED,

@@ -9,6 +9,7 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// A lock on a directory, released when the process exits for any reason. The file holds the
@@ -30,7 +31,7 @@ final class DirectoryLock implements AutoCloseable {
     FileChannel channel =
         FileChannel.open(
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
-    if (lock(channel) == null) {
+    if (lock(channel, false) == null) {
       String holder = read(channel);
       channel.close();
       throw StartFailure.configuration(
@@ -46,14 +47,26 @@ final class DirectoryLock implements AutoCloseable {
     return new DirectoryLock(channel);
   }
 
+  /// Keeps members out of the directory without writing to it. Other readers may do the same.
+  ///
+  /// @return empty if a process holds the directory
+  static Optional<DirectoryLock> maybeShare(Path directory) throws IOException {
+    FileChannel channel = FileChannel.open(directory.resolve("LOCK"), StandardOpenOption.READ);
+    if (lock(channel, true) == null) {
+      channel.close();
+      return Optional.empty();
+    }
+    return Optional.of(new DirectoryLock(channel));
+  }
+
   @Override
   public void close() throws IOException {
     channel.close();
   }
 
-  private static @Nullable FileLock lock(FileChannel channel) throws IOException {
+  private static @Nullable FileLock lock(FileChannel channel, boolean shared) throws IOException {
     try {
-      return channel.tryLock();
+      return channel.tryLock(0, Long.MAX_VALUE, shared);
     } catch (OverlappingFileLockException _) {
       return null;
     }

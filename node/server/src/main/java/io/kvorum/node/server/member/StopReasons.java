@@ -76,7 +76,7 @@ public final class StopReasons {
   }
 
   /// Converts a failure during start to one with an exit code.
-  static StartFailure atStart(RuntimeException failure) {
+  public static StartFailure atStart(RuntimeException failure) {
     if (failure instanceof StartFailure known) {
       return known;
     }

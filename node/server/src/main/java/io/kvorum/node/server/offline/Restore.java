@@ -1,75 +1,82 @@
 package io.kvorum.node.server.offline;
 
+import com.google.gson.JsonObject;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.backup.bolt.DamagedBoltException;
 import io.kvorum.node.backup.etcd.BackupContents;
 import io.kvorum.node.backup.etcd.BackupFile;
 import io.kvorum.node.backup.etcd.DamagedBackupException;
+import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.HistoryImport;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.log.LogIdentity;
 import io.kvorum.node.core.log.LogOptions;
-import io.kvorum.node.runtime.config.ExitCode;
-import io.kvorum.node.runtime.config.StartFailure;
-import io.kvorum.node.server.bootstrap.DataDirectory;
+import io.kvorum.node.server.bootstrap.RestoreTarget;
 import io.kvorum.node.server.bootstrap.RestoredMember;
-import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.server.offline.OfflineFailure.Reason;
 import io.kvorum.node.server.snapshot.InitialState;
 import io.kvorum.node.server.snapshot.StateHolder;
 import io.kvorum.node.storage.log.DiskLog;
+import io.kvorum.node.storage.rocksdb.RocksStore;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.stream.Stream;
 
 /// Restores a backup into the data directory of a member of a new cluster. Keys, history, leases,
 /// users and roles are kept. Members, ids and the log are new. Alarms are dropped, because they
 /// refer to the old members.
 ///
-/// The identity is written last, so a member refuses to start from an interrupted restore.
-public final class Restore {
+/// [RestoreTarget] keeps a member from starting on an interrupted restore.
+final class Restore {
+  /// The least TTL of a lease that keys name and the backup lacks. Its holder needs time to return.
+  private static final long MIN_UNKNOWN_LEASE_SECONDS = 60;
+
+  private static final int COMPACTION_STEP_CHANGES = 10_000;
 
   private final Options options;
   private final RestoredMember member;
+  private final ProgressLines progress;
 
   /// The restore's flags.
   ///
   /// @param bumpRevision how many revisions to skip, so that new ones are above any that clients
-  ///   saw
-  /// @param markCompacted whether to compact all earlier revisions, which cancels old watches
+  ///   saw; all earlier revisions are then compacted, which cancels old watches
+  /// @param compact the revision to compact at, or 0
   /// @param leaseGraceSeconds how long no lease expires, regardless of its remaining TTL
-  public record Options(
+  record Options(
       Path backup,
       Path dataDirectory,
       Path logDirectory,
       boolean skipHashCheck,
       long bumpRevision,
-      boolean markCompacted,
+      long compact,
       long leaseGraceSeconds) {}
 
-  /// What was restored.
-  public record Restored(long keys, long leases, long revision, long compactRevision) {}
-
-  public Restore(Options options, RestoredMember member) {
+  Restore(Options options, RestoredMember member, ProgressLines progress) {
     this.options = options;
     this.member = member;
+    this.progress = progress;
   }
 
-  public Restored run() {
+  /// Returns the result once the directory is durable.
+  JsonObject run() {
     try (BackupFile file = open()) {
-      requireEmpty();
       if (!options.skipHashCheck()) {
+        progress.begin("checking the backup's hash");
         file.requireHash();
       }
-      return restore(new BackupContents(BoltFile.open(file)));
+      progress.begin("restoring the keys", file.sizeBytes());
+      return restore(new BackupContents(BoltFile.open(new CountedFile(file, progress))));
     } catch (DamagedBackupException | DamagedBoltException damage) {
-      throw new StartFailure(ExitCode.FATAL, options.backup() + ": " + damage.getMessage(), damage);
+      throw new OfflineFailure(Reason.DAMAGED, options.backup() + ": " + damage.getMessage());
     } catch (IOException e) {
-      throw new StartFailure(ExitCode.DISK_FAILED, "cannot read " + options.backup() + ": " + e, e);
+      throw new UncheckedIOException("cannot read " + options.backup() + ": " + e, e);
     }
   }
 
@@ -77,58 +84,90 @@ public final class Restore {
     try {
       return BackupFile.open(options.backup());
     } catch (IOException e) {
-      throw new StartFailure(ExitCode.FATAL, "cannot open the backup: " + e, e);
+      throw OfflineFailure.invalid("cannot open the backup: " + e);
     }
   }
 
-  private void requireEmpty() {
-    Path folder = options.dataDirectory();
-    boolean empty = !Files.exists(folder);
-    if (!empty) {
-      try (Stream<Path> files = Files.list(folder)) {
-        empty = files.findAny().isEmpty();
-      } catch (IOException _) {
-        empty = false;
-      }
-    }
-    if (!empty) {
-      throw StartFailure.configuration(
-          "data-dir \"" + folder + "\" not empty or could not be read");
-    }
-  }
-
-  private Restored restore(BackupContents file) {
+  private JsonObject restore(BackupContents file) {
     file.requireKeys();
-    try (DataDirectory directory =
-        DataDirectory.open(options.dataDirectory(), options.logDirectory())) {
-      MemberConfig.Folders folders = directory.folders();
-      var home = new StateHolder(folders.state(), StoreSettings.DEFAULT, _ -> {});
-      Restored restored;
-      try {
-        restored = fill(file, home.current().store());
-        InitialState.found(
-            KvStateMachine.open(home.current().store()), home.current().store(), member.founders());
-      } finally {
-        home.close();
-      }
-      createLog(folders.log());
-      directory.recordRestored(member.identity());
-      return restored;
+    try (RestoreTarget target =
+        RestoreTarget.begin(options.dataDirectory(), options.logDirectory(), member.identity())) {
+      JsonObject result = createState(file, target.folders().state());
+      var identity = new LogIdentity(member.identity().clusterId(), member.identity().memberId());
+      DiskLog.create(target.folders().log(), LogOptions.DEFAULT, identity, InitialState.FOUNDED)
+          .close();
+      target.finish(result + "\n");
+      return result;
     }
   }
 
-  private Restored fill(BackupContents file, KvStore store) {
+  private JsonObject createState(BackupContents file, Path folder) {
+    var home =
+        new StateHolder(folder, StoreSettings.forHeap(Runtime.getRuntime().maxMemory()), _ -> {});
+    try {
+      RocksStore store = home.current().store();
+      JsonObject result = fill(file, store);
+      if (options.compact() > 0) {
+        removeCompacted(store);
+      }
+      progress.begin("syncing the data directory");
+      InitialState.found(KvStateMachine.open(store), store, member.founders());
+      return result;
+    } finally {
+      home.close();
+    }
+  }
+
+  private JsonObject fill(BackupContents file, KvStore store) {
     var filling = new HistoryImport(store);
     long skippedTo = file.addChanges(filling);
     BackupContents.Compaction found = file.compaction();
-    List<Lease> leases = file.leases().stream().map(this::withGrace).toList();
+    List<Lease> leases = leases(file.leases(), filling.attachedLeases());
     file.addAccounts(filling);
-    long keys = filling.keys();
     long revision = Math.max(Math.max(filling.revision(), skippedTo), found.scheduled());
+    long compacted = compactRevision(found.scheduled(), revision);
     long bumped = Math.addExact(revision, options.bumpRevision());
-    long compactRevision = options.markCompacted() ? bumped : found.scheduled();
+    long compactRevision = bumped > revision ? bumped : compacted;
+
+    var result = new JsonObject();
+    result.addProperty("clusterID", Long.toHexString(member.identity().clusterId()));
+    result.addProperty("memberID", Long.toHexString(member.identity().memberId()));
+    result.addProperty("revision", bumped);
+    if (compactRevision >= 0) {
+      result.addProperty("compactRevision", compactRevision);
+    }
+    result.addProperty("keys", filling.keys());
+    result.addProperty("leases", leases.size());
     filling.finish(leases, bumped, new HistoryImport.Compacted(compactRevision, found.finished()));
-    return new Restored(keys, leases.size(), bumped, compactRevision);
+    return result;
+  }
+
+  private long compactRevision(long ofBackup, long revision) {
+    if (options.compact() == 0) {
+      return ofBackup;
+    }
+    if (options.compact() < ofBackup || options.compact() > revision) {
+      throw new OfflineFailure(
+          Reason.OUT_OF_RANGE,
+          "cannot compact at revision %d: %s holds revisions %d to %d"
+              .formatted(options.compact(), options.backup(), Math.max(ofBackup, 1), revision));
+    }
+    return options.compact();
+  }
+
+  /// A backup of a past revision lacks the leases that ended since. Without one, their keys would
+  /// never expire.
+  private List<Lease> leases(List<Lease> saved, List<Long> attached) {
+    var leases = new ArrayList<Lease>(saved.size());
+    saved.forEach(lease -> leases.add(withGrace(lease)));
+    long[] known = saved.stream().mapToLong(Lease::id).sorted().toArray();
+    long seconds = Math.max(options.leaseGraceSeconds(), MIN_UNKNOWN_LEASE_SECONDS);
+    for (long id : attached) {
+      if (Arrays.binarySearch(known, id) < 0) {
+        leases.add(new Lease(id, seconds, 0));
+      }
+    }
+    return leases;
   }
 
   private Lease withGrace(Lease lease) {
@@ -137,8 +176,25 @@ public final class Restore {
         : new Lease(lease.id(), lease.ttlSeconds(), options.leaseGraceSeconds());
   }
 
-  private void createLog(Path folder) {
-    var identity = new LogIdentity(member.identity().clusterId(), member.identity().memberId());
-    DiskLog.create(folder, LogOptions.DEFAULT, identity, InitialState.FOUNDED).close();
+  private void removeCompacted(KvStore store) {
+    progress.begin("removing the compacted history");
+    var compaction = new Compaction(store);
+    while (compaction.step(COMPACTION_STEP_CHANGES)) {
+      // Each call is one step.
+    }
+  }
+
+  /// Reports the bytes that are read as progress.
+  private record CountedFile(BackupFile file, ProgressLines progress) implements BoltFile.Source {
+    @Override
+    public long sizeBytes() {
+      return file.sizeBytes();
+    }
+
+    @Override
+    public void read(long offset, byte[] into) {
+      file.read(offset, into);
+      progress.advance(into.length);
+    }
   }
 }

@@ -1,147 +1,134 @@
 package io.kvorum.node.server.offline;
 
-import io.kvorum.node.runtime.config.ExitCode;
-import io.kvorum.node.runtime.config.StartFailure;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import io.kvorum.node.runtime.config.Url;
+import io.kvorum.node.server.bootstrap.RestoreTarget;
 import io.kvorum.node.server.bootstrap.RestoredMember;
+import io.kvorum.node.server.offline.OfflineCommand.Option;
+import io.kvorum.node.server.offline.OfflineCommand.Report;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Optional;
 
-/// `kvorum node restore-snapshot`, which `kvorum ctl snapshot restore` delegates to. Only this
-/// program writes data directories.
-public final class RestoreCommand {
-
-  /// The first word of the command line.
-  public static final String NAME = "restore-snapshot";
-
-  private static final String DEFAULT_NAME = "default";
+/// `kvorum node restore-snapshot`, which ctl's restores delegate to. Only this program writes data
+/// directories.
+final class RestoreCommand {
   private static final String DEFAULT_URL = "http://localhost:2380";
 
-  /// The flags and their defaults, the same as for `kvorum ctl snapshot restore`.
-  private static final Map<String, String> DEFAULTS =
-      Map.of(
-          "name", DEFAULT_NAME,
-          "data-dir", "",
-          "wal-dir", "",
-          "initial-cluster", "",
-          "initial-cluster-token", "etcd-cluster",
-          "initial-advertise-peer-urls", DEFAULT_URL,
-          "skip-hash-check", "false",
-          "bump-revision", "0",
-          "mark-compacted", "false",
-          "lease-grace", "0");
+  private static final Option NAME = new Option("name", "default", "The member's name.");
+  private static final Option DATA_DIR =
+      new Option("data-dir", "", "The data directory to create; NAME.etcd by default.");
+  private static final Option CLUSTER =
+      new Option("initial-cluster", "", "NAME=PEER_URL of every member; this one by default.");
+  private static final Option TOKEN =
+      new Option("initial-cluster-token", "etcd-cluster", "Makes the new IDs unique.");
+  private static final Option PEER_URLS =
+      new Option("initial-advertise-peer-urls", DEFAULT_URL, "This member's peer URLs.");
+  private static final Option SKIP_HASH_CHECK =
+      new Option("skip-hash-check", "false", "Accept a file without a valid hash.");
+  private static final Option BUMP =
+      new Option("bump-revision", "0", "Raise the revision by this amount.");
+  private static final Option MARK_COMPACTED =
+      new Option("mark-compacted", "false", "With --bump-revision: compact all older revisions.");
+  private static final Option LEASE_GRACE =
+      new Option("lease-grace", "0", "No lease expires for this many seconds after the start.");
+  private static final Option COMPACT =
+      new Option("compact", "0", "Compact at this revision, and remove the older history.");
+  private static final Option IF_MISSING =
+      new Option(
+          "if-missing",
+          "false",
+          "Succeed if this member is restored already, and begin an unfinished restore again.");
 
-  private final Map<String, String> flags = new TreeMap<>(DEFAULTS);
-  private final List<String> files = new ArrayList<>();
+  static final OfflineCommand RESTORE =
+      new OfflineCommand(
+          "restore-snapshot",
+          true,
+          """
+          Creates the data directory of a new cluster's member from a backup in etcd's format.
+          Restore the same file for every member.
+          """,
+          List.of(
+              NAME,
+              DATA_DIR,
+              OfflineCommand.WAL_DIR,
+              CLUSTER,
+              TOKEN,
+              PEER_URLS,
+              SKIP_HASH_CHECK,
+              BUMP,
+              MARK_COMPACTED,
+              LEASE_GRACE,
+              COMPACT,
+              IF_MISSING,
+              OfflineCommand.RESULT_FILE),
+          RestoreCommand::run);
 
-  private RestoreCommand(List<String> arguments) {
-    for (String argument : arguments) {
-      if (argument.startsWith("-")) {
-        set(argument);
-      } else {
-        files.add(argument);
-      }
+  private RestoreCommand() {}
+
+  private static Report run(OfflineArguments arguments, ProgressLines progress) {
+    Restore.Options options = options(arguments);
+    RestoredMember member = member(arguments);
+    Path data = options.dataDirectory();
+    boolean ifMissing = arguments.isOn(IF_MISSING);
+    Optional<String> earlier =
+        ifMissing ? RestoreTarget.finished(data, member.identity()) : Optional.empty();
+    if (earlier.isPresent()) {
+      return report(
+          "already restored", JsonParser.parseString(earlier.get()).getAsJsonObject(), data);
     }
+    RestoreTarget.requireFree(data, options.logDirectory(), ifMissing);
+    return report("restored", new Restore(options, member, progress).run(), data);
   }
 
-  private void set(String argument) {
-    String text = argument.substring(argument.startsWith("--") ? 2 : 1);
-    int equals = text.indexOf('=');
-    String name = equals < 0 ? text : text.substring(0, equals);
-    if (!DEFAULTS.containsKey(name)) {
-      throw new StartFailure(
-          ExitCode.UNKNOWN_FLAG,
-          "unknown flag --%s for %s; the flags are --%s (write them as --flag=value)"
-              .formatted(name, NAME, String.join(", --", new TreeMap<>(DEFAULTS).keySet())));
-    }
-    flags.put(name, equals < 0 ? "true" : text.substring(equals + 1));
+  private static Report report(String verb, JsonObject result, Path data) {
+    String compacted =
+        result.has("compactRevision")
+            ? " (compacted at %s)".formatted(result.get("compactRevision"))
+            : "";
+    return new Report(
+        result,
+        "",
+        "%s %s keys and %s leases at revision %s%s into %s\n"
+            .formatted(
+                verb,
+                result.get("keys"),
+                result.get("leases"),
+                result.get("revision"),
+                compacted,
+                data));
   }
 
-  /// Restores the backup, or prints a one-line error.
-  ///
-  /// @param arguments the arguments after the command's name
-  public static ExitCode run(List<String> arguments) {
-    try {
-      var command = new RestoreCommand(arguments);
-      Restore.Options options = command.options();
-      Restore.Restored restored = new Restore(options, command.member()).run();
-      System.err.printf(
-          "restored %d keys and %d leases at revision %d%s into %s%n",
-          restored.keys(),
-          restored.leases(),
-          restored.revision(),
-          restored.compactRevision() < 0
-              ? ""
-              : " (compacted at %d)".formatted(restored.compactRevision()),
-          options.dataDirectory());
-      return ExitCode.GRACEFUL;
-    } catch (StartFailure e) {
-      System.err.println("Error: " + e.getMessage());
-      return e.exitCode();
-    }
-  }
-
-  private Restore.Options options() {
-    if (files.size() != 1) {
-      throw StartFailure.configuration("snapshot restore requires exactly one argument");
-    }
-    Path data = Path.of(text("data-dir").isEmpty() ? text("name") + ".etcd" : text("data-dir"));
-    Path log = text("wal-dir").isEmpty() ? data.resolve("member/log") : Path.of(text("wal-dir"));
-    long bump = wholeNumber("bump-revision");
-    boolean markCompacted = isOn("mark-compacted");
-    if (bump > 0 != markCompacted) {
-      throw StartFailure.configuration(
+  private static Restore.Options options(OfflineArguments arguments) {
+    Path data = arguments.path(DATA_DIR).orElse(Path.of(arguments.text(NAME) + ".etcd"));
+    long bump = arguments.number(BUMP);
+    if ((bump > 0) != arguments.isOn(MARK_COMPACTED)) {
+      throw OfflineFailure.invalid(
           "--bump-revision and --mark-compacted must be set together, so that old"
               + " watches are cancelled and no revision is reused");
     }
     return new Restore.Options(
-        Path.of(files.getFirst()),
+        arguments.file(),
         data,
-        log,
-        isOn("skip-hash-check"),
+        arguments.logDirectory(data),
+        arguments.isOn(SKIP_HASH_CHECK),
         bump,
-        markCompacted,
-        wholeNumber("lease-grace"));
+        arguments.number(COMPACT),
+        arguments.number(LEASE_GRACE));
   }
 
-  private long wholeNumber(String name) {
-    String text = text(name);
-    if (!text.matches("\\d{1,18}")) {
-      throw StartFailure.configuration(
-          "invalid value \"%s\" for --%s: expected a whole number".formatted(text, name));
-    }
-    return Long.parseLong(text);
-  }
-
-  private RestoredMember member() {
-    String cluster = text("initial-cluster");
+  private static RestoredMember member(OfflineArguments arguments) {
+    String name = arguments.text(NAME);
+    String cluster = arguments.text(CLUSTER);
     try {
-      List<Url> advertised = Url.parseList(text("initial-advertise-peer-urls"));
       return RestoredMember.of(
-          text("name"),
-          cluster.isEmpty() ? text("name") + "=" + DEFAULT_URL : cluster,
-          text("initial-cluster-token"),
-          advertised);
+          name,
+          cluster.isEmpty() ? name + "=" + DEFAULT_URL : cluster,
+          arguments.text(TOKEN),
+          Url.parseList(arguments.text(PEER_URLS)));
     } catch (IllegalArgumentException e) {
-      throw StartFailure.configuration(
-          "invalid value for --initial-advertise-peer-urls: " + e.getMessage());
+      throw arguments.invalid(PEER_URLS, String.valueOf(e.getMessage()));
     }
-  }
-
-  private String text(String name) {
-    return flags.getOrDefault(name, "");
-  }
-
-  private boolean isOn(String name) {
-    return switch (text(name)) {
-      case "true" -> true;
-      case "false" -> false;
-      case String text ->
-          throw StartFailure.configuration(
-              "invalid value \"%s\" for --%s: expected true or false".formatted(text, name));
-    };
   }
 }

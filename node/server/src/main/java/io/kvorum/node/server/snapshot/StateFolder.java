@@ -51,6 +51,12 @@ public final class StateFolder {
     return generations.getLast();
   }
 
+  /// Returns the newest generation, if there is one, and changes nothing.
+  public Optional<Path> findNewest() {
+    List<Path> generations = Files.isDirectory(folder) ? generations() : List.of();
+    return generations.isEmpty() ? Optional.empty() : Optional.of(generations.getLast());
+  }
+
   /// Marks a folder and makes it the newest generation. It must be complete, synced and on the same
   /// file system.
   public Path install(Path received, LogPosition position) {

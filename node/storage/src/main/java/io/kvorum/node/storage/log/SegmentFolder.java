@@ -35,10 +35,21 @@ public final class SegmentFolder implements SegmentFiles {
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
   private final Path folder;
+  private final boolean writable;
 
   /// The directory must exist.
   public SegmentFolder(Path folder) {
+    this(folder, true);
+  }
+
+  private SegmentFolder(Path folder, boolean writable) {
     this.folder = folder;
+    this.writable = writable;
+  }
+
+  /// A directory whose files are opened for reading only, as on a read-only mount.
+  public static SegmentFolder forReading(Path folder) {
+    return new SegmentFolder(folder, false);
   }
 
   @Override
@@ -62,7 +73,7 @@ public final class SegmentFolder implements SegmentFiles {
 
   @Override
   public SegmentFile open(String name) {
-    return open("open", name, READ, WRITE);
+    return writable ? open("open", name, READ, WRITE) : open("open", name, READ);
   }
 
   private OpenFile open(String operation, String name, OpenOption... options) {

@@ -70,6 +70,12 @@ final class RocksOptions implements AutoCloseable {
     }
   }
 
+  /// Keeps RocksDB from rewriting existing files in the background.
+  RocksOptions withoutCompactions() {
+    families.forEach(family -> family.getOptions().setDisableAutoCompactions(true));
+    return this;
+  }
+
   static byte[] name(Space space) {
     return space.name().toLowerCase(Locale.ROOT).getBytes(StandardCharsets.UTF_8);
   }

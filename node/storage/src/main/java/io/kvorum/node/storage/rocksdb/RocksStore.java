@@ -94,7 +94,20 @@ public final class RocksStore implements KvStore {
       Path folder, StoreSettings settings, Consumer<StoreFailure> onFailure) {
     RocksLibrary.load();
     var events = new Events();
-    var options = new RocksOptions(settings, events);
+    return open(folder, new RocksOptions(settings, events), events, onFailure);
+  }
+
+  /// Opens a store that begins with the content of another, which stays unchanged. Writes go to the
+  /// folder, see [LinkedCopy].
+  public static RocksStore openCopy(Path source, Path folder, StoreSettings settings) {
+    RocksLibrary.load();
+    LinkedCopy.create(source, folder);
+    var events = new Events();
+    return open(folder, new RocksOptions(settings, events).withoutCompactions(), events, _ -> {});
+  }
+
+  private static RocksStore open(
+      Path folder, RocksOptions options, Events events, Consumer<StoreFailure> onFailure) {
     Invariant.check(options.db.atomicFlush(), "all spaces are flushed together", folder);
     var families = new ArrayList<ColumnFamilyHandle>();
     try {
@@ -264,6 +277,18 @@ public final class RocksStore implements KvStore {
       reader.verifyChecksum();
     } catch (RocksDBException e) {
       throw failed("check " + table, e);
+    }
+  }
+
+  /// Verifies the checksums of all table files.
+  public void checkTables() {
+    users.enter();
+    try {
+      db.verifyChecksum();
+    } catch (RocksDBException e) {
+      throw failed("check the state's files", e);
+    } finally {
+      users.leave();
     }
   }
 

@@ -12,6 +12,7 @@ import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.CompactionProgress;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.StoredVersion;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -62,6 +63,21 @@ public final class HistoryImport {
     return counts.total();
   }
 
+  /// The ids of the leases that the keys so far are attached to.
+  public List<Long> attachedLeases() {
+    write(List.of());
+    var ids = new ArrayList<Long>();
+    try (KvStore.Cursor rows = store.latest().passing(KvStore.Space.LEASE_KEYS)) {
+      while (rows.next()) {
+        long id = ByteBuffer.wrap(rows.key()).getLong();
+        if (ids.isEmpty() || ids.getLast() != id) {
+          ids.add(id);
+        }
+      }
+    }
+    return ids;
+  }
+
   /// The compaction state of the imported history.
   ///
   /// @param compactRevision the lowest readable revision; -1 if it was never compacted
@@ -72,7 +88,10 @@ public final class HistoryImport {
   ///
   /// @param currentRevision at least that of the newest change
   public void finish(List<Lease> leases, long currentRevision, Compacted compacted) {
-    write(leases);
+    write(List.of());
+    for (int from = 0; from < leases.size(); from += MAX_ROWS) {
+      write(leases.subList(from, Math.min(from + MAX_ROWS, leases.size())));
+    }
     Invariant.check(
         currentRevision >= revision, "no change is in the future", currentRevision, revision);
     AppliedState state =

@@ -1,0 +1,205 @@
+package io.kvorum.node.server.offline;
+
+import com.google.gson.JsonObject;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.replica.MemberRecord;
+import io.kvorum.node.server.bootstrap.ReadOnlyDirectory;
+import io.kvorum.node.server.offline.OfflineCommand.Option;
+import io.kvorum.node.server.offline.OfflineCommand.Report;
+import io.kvorum.node.server.offline.OfflineFailure.Reason;
+import io.kvorum.node.server.snapshot.StateHolder;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Locale;
+
+/// `kvorum node inspect` and `save-snapshot`. Both read a [ReplayedMember].
+final class InspectCommands {
+  /// How often `inspect` reads a running member, whose files may vanish meanwhile.
+  private static final int MAX_ATTEMPTS = 10;
+
+  private static final Option HASH =
+      new Option("hash", "false", "Also compute HashKV at the last revision.");
+  private static final Option WORK_DIR =
+      new Option("work-dir", "", "Where the log's changes are kept meanwhile; /tmp by default.");
+  private static final List<Option> OPTIONS =
+      List.of(
+          OfflineCommand.DATA_DIR,
+          OfflineCommand.WAL_DIR,
+          HASH,
+          WORK_DIR,
+          OfflineCommand.RESULT_FILE);
+
+  static final OfflineCommand INSPECT =
+      new OfflineCommand(
+          "inspect",
+          false,
+          """
+          Shows what a member's data directory holds once its whole log is applied, and checks it
+          for damage. It changes nothing there. The member may be running, stopped or crashed.
+          """,
+          OPTIONS,
+          InspectCommands::inspect);
+
+  static final OfflineCommand SAVE =
+      new OfflineCommand(
+          "save-snapshot",
+          true,
+          """
+          Saves a backup in etcd's format from the data directory of a member that does not run.
+          It changes nothing there. The backup has the member's whole log applied, even entries
+          that were never committed.
+          """,
+          OPTIONS,
+          InspectCommands::save);
+
+  private final OfflineArguments arguments;
+  private final ProgressLines progress;
+  private final Path data;
+  private final ReadOnlyDirectory directory;
+  private final Path work;
+
+  private InspectCommands(OfflineArguments arguments, ProgressLines progress) {
+    this.arguments = arguments;
+    this.progress = progress;
+    data =
+        arguments
+            .path(OfflineCommand.DATA_DIR)
+            .orElseThrow(() -> OfflineFailure.invalid("--data-dir is required"));
+    directory = ReadOnlyDirectory.find(data, arguments.logDirectory(data)).orElseThrow(this::empty);
+    work = outside(arguments.path(WORK_DIR).orElse(Path.of(System.getProperty("java.io.tmpdir"))));
+  }
+
+  private static Report inspect(OfflineArguments arguments, ProgressLines progress) {
+    JsonObject result = new InspectCommands(arguments, progress).inspect();
+    return new Report(result, table(result), "");
+  }
+
+  private static Report save(OfflineArguments arguments, ProgressLines progress) {
+    JsonObject result = new InspectCommands(arguments, progress).save();
+    return new Report(result, table(result), "saved the backup at " + arguments.file() + "\n");
+  }
+
+  private JsonObject inspect() {
+    for (int attempt = 1; ; attempt++) {
+      boolean running = directory.isInUse();
+      try {
+        return ReplayedMember.read(
+            new ReplayedMember.Source(directory, running, work), progress, this::describe);
+      } catch (RuntimeException failure) {
+        if (!running && !directory.isInUse()) {
+          throw failure;
+        }
+        if (attempt == MAX_ATTEMPTS) {
+          throw OfflineFailure.of(failure).whileRunning();
+        }
+      }
+    }
+  }
+
+  private JsonObject save() {
+    Path file = outside(arguments.file());
+    try (ReadOnlyDirectory.Exclusion _ = directory.maybeExcludeMembers().orElseThrow(this::inUse)) {
+      return ReplayedMember.read(
+          new ReplayedMember.Source(directory, false, work),
+          progress,
+          member -> {
+            JsonObject result = describe(member);
+            SavedBackup saved = SavedBackup.write(member.view(), file, progress);
+            result.addProperty("sizeBytes", saved.sizeBytes());
+            result.addProperty("sha256", saved.sha256());
+            return result;
+          });
+    }
+  }
+
+  private JsonObject describe(ReplayedMember member) {
+    ReadView view = member.view();
+    if (view.appliedIndex() == 0) {
+      throw empty();
+    }
+    var result = new JsonObject();
+    result.addProperty("clusterID", Long.toHexString(directory.identity().clusterId()));
+    result.addProperty("memberID", Long.toHexString(directory.identity().memberId()));
+    StateHolder.cluster(view)
+        .maybeMember(new MemberId(directory.identity().memberId()))
+        .filter(MemberRecord::started)
+        .ifPresent(self -> result.addProperty("name", self.attributes().name()));
+    if (directory.isRemoved()) {
+      result.addProperty("removed", true);
+    }
+    result.addProperty("term", Math.max(member.hardState().term(), view.appliedTerm()));
+    result.addProperty("lastTerm", view.appliedTerm());
+    result.addProperty("lastIndex", view.appliedIndex());
+    result.addProperty("commitIndex", Math.max(member.hardState().commit(), member.appliedIndex()));
+    result.addProperty("appliedIndex", member.appliedIndex());
+    result.addProperty("revision", view.revision());
+    if (view.compactRevision() >= 0) {
+      result.addProperty("compactRevision", view.compactRevision());
+    }
+    result.addProperty("time", member.logWritten().truncatedTo(ChronoUnit.SECONDS).toString());
+    result.addProperty("keys", view.keys());
+    result.addProperty("sizeBytes", view.bytesInUse());
+    if (arguments.isOn(HASH)) {
+      progress.begin("computing the hash");
+      result.addProperty("hash", Integer.toUnsignedLong(((Outcome.Hashed) view.hash(0)).hash()));
+    }
+    return result;
+  }
+
+  /// One line for each field. Its label is the field's name in plain words.
+  private static String table(JsonObject result) {
+    var table = new StringBuilder();
+    result
+        .asMap()
+        .forEach((name, value) -> {
+          String label = name.replaceAll("(?<=[a-z])(?=[A-Z])", " ").toUpperCase(Locale.ROOT);
+          table.append("%-17s %s\n".formatted(label, value.getAsString()));
+        });
+    return table.toString();
+  }
+
+  /// Refuses a place to write that lies in the member's directories, also by way of a link.
+  private Path outside(Path path) {
+    for (Path own : List.of(data, directory.folders().log())) {
+      if (real(path).startsWith(real(own))) {
+        throw OfflineFailure.invalid(
+            "%s lies in %s, which must stay unchanged: choose a place outside it"
+                .formatted(path, own));
+      }
+    }
+    return path;
+  }
+
+  /// Resolves the links in the part of the path that exists.
+  private static Path real(Path path) {
+    Path absolute = path.toAbsolutePath();
+    Path parent = absolute.getParent();
+    try {
+      return parent == null || Files.exists(absolute)
+          ? absolute.toRealPath()
+          : real(parent).resolve(absolute.getFileName()).normalize();
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot resolve " + path + ": " + e, e);
+    }
+  }
+
+  private OfflineFailure empty() {
+    return new OfflineFailure(
+        Reason.NO_DATA,
+        "no member has stored data in %s: --data-dir is the directory that contains member/"
+            .formatted(data));
+  }
+
+  private OfflineFailure inUse() {
+    return new OfflineFailure(
+        Reason.INVALID_ARGUMENT,
+        "a member is running on %s: stop it first, or use 'ctl snapshot save'".formatted(data),
+        true);
+  }
+}

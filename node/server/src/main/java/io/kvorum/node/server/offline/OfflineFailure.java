@@ -1,0 +1,121 @@
+package io.kvorum.node.server.offline;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.server.bootstrap.RestoreTarget;
+import io.kvorum.node.server.member.StopReasons;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+
+/// Why an offline command has failed, in the form that `--result-file` reports.
+final class OfflineFailure extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+
+  /// Kubernetes keeps 4,096 bytes of a termination message.
+  private static final int MAX_MESSAGE_BYTES = 3_000;
+
+  /// The kind of failure, with its name in the result.
+  enum Reason {
+    INVALID_ARGUMENT("InvalidArgument"),
+    NO_DATA("NoData"),
+    DAMAGED("Damaged"),
+    OUT_OF_RANGE("OutOfRange"),
+    DATA_DIR_NOT_EMPTY("DataDirNotEmpty"),
+    DISK_FULL("DiskFull"),
+    INTERNAL("Internal");
+
+    private final String text;
+
+    Reason(String text) {
+      this.text = text;
+    }
+  }
+
+  private final Reason reason;
+  private final String text;
+  private final boolean retry;
+
+  OfflineFailure(Reason reason, String text) {
+    this(reason, text, false);
+  }
+
+  /// Creates a failure.
+  ///
+  /// @param retry whether the same command may succeed later
+  OfflineFailure(Reason reason, String text, boolean retry) {
+    super(text);
+    this.reason = reason;
+    this.text = text;
+    this.retry = retry;
+  }
+
+  static OfflineFailure invalid(String text) {
+    return new OfflineFailure(Reason.INVALID_ARGUMENT, text);
+  }
+
+  /// Classifies whatever a command has thrown.
+  static OfflineFailure of(Throwable thrown) {
+    return switch (thrown) {
+      case OfflineFailure known -> known;
+      case RestoreTarget.OccupiedException occupied ->
+          new OfflineFailure(Reason.DATA_DIR_NOT_EMPTY, String.valueOf(occupied.getMessage()));
+      case RuntimeException other -> of(StopReasons.atStart(other));
+      default -> new OfflineFailure(Reason.INTERNAL, thrown.toString());
+    };
+  }
+
+  private static OfflineFailure of(StartFailure failure) {
+    String text = String.valueOf(failure.getMessage());
+    return switch (failure.exitCode()) {
+      case FATAL, UNKNOWN_FLAG, NEWER_DATA, REMOVED -> invalid(text);
+      case DAMAGED_LOG, DAMAGED_STATE, IDENTITY_LOST -> new OfflineFailure(Reason.DAMAGED, text);
+      case DISK_FAILED ->
+          isDiskFull(failure)
+              ? new OfflineFailure(
+                  Reason.DISK_FULL, text + "; the disk is full: free space, or use a larger one")
+              : new OfflineFailure(Reason.INTERNAL, text, true);
+      case INTERNAL -> new OfflineFailure(Reason.INTERNAL, String.valueOf(failure.getCause()));
+      case GRACEFUL, BROKEN_INSTALLATION -> new OfflineFailure(Reason.INTERNAL, text);
+    };
+  }
+
+  /// Java has no exception type for a full disk, so this matches the C library's message.
+  private static boolean isDiskFull(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      String text = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
+      if (text.contains("no space left") || text.contains("quota exceeded")) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /// This failure, for a directory that changed while it was read.
+  OfflineFailure whileRunning() {
+    return new OfflineFailure(
+        Reason.INTERNAL,
+        "the member is running, and its files may have changed meanwhile; try again, or stop it: "
+            + text,
+        true);
+  }
+
+  String text() {
+    return text;
+  }
+
+  JsonObject result() {
+    var error = new JsonObject();
+    error.addProperty("reason", reason.text);
+    error.addProperty("message", shortened(text));
+    error.addProperty("retry", retry);
+    var result = new JsonObject();
+    result.add("error", error);
+    return result;
+  }
+
+  private static String shortened(String text) {
+    int bytes = new JsonPrimitive(text).toString().getBytes(StandardCharsets.UTF_8).length;
+    return bytes <= MAX_MESSAGE_BYTES ? text : shortened(text.substring(0, text.length() / 2));
+  }
+}

@@ -1,0 +1,128 @@
+package io.kvorum.node.server.offline;
+
+import io.kvorum.node.core.kv.apply.ApplyBounds;
+import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.log.LogIdentity;
+import io.kvorum.node.core.log.ReadOnlyLog;
+import io.kvorum.node.core.raft.HardState;
+import io.kvorum.node.core.raft.LogPosition;
+import io.kvorum.node.core.replica.EntryApplier;
+import io.kvorum.node.server.bootstrap.ReadOnlyDirectory;
+import io.kvorum.node.server.offline.OfflineFailure.Reason;
+import io.kvorum.node.server.snapshot.StateFolder;
+import io.kvorum.node.server.snapshot.StateHolder;
+import io.kvorum.node.storage.log.DiskLog;
+import io.kvorum.node.storage.log.SegmentFolder;
+import io.kvorum.node.storage.rocksdb.RocksStore;
+import io.kvorum.node.storage.rocksdb.StoreSettings;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// A member's state with its whole log applied. Entries that the member does not know to be
+/// committed are included, because they may have been acknowledged.
+///
+/// The member's directory is only read. The entries are applied to a copy of the state in a
+/// temporary folder, which needs room for their changes alone.
+///
+/// @param view the state after the last entry
+/// @param appliedIndex the last entry in the state on disk
+/// @param logWritten when the log's files were last changed
+record ReplayedMember(ReadView view, HardState hardState, long appliedIndex, Instant logWritten) {
+  private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+
+  /// Where to read a member from.
+  ///
+  /// @param running whether the member is writing to the directory
+  /// @param workDirectory where the temporary folder goes
+  record Source(ReadOnlyDirectory directory, boolean running, Path workDirectory) {}
+
+  /// Replays the member and passes it to `reader`. The view is closed afterwards.
+  static <T> T read(Source source, ProgressLines progress, Function<ReplayedMember, T> reader) {
+    Path states = source.directory().folders().state();
+    Path state = new StateFolder(states).findNewest().orElseThrow(() -> missing("state", states));
+    // The mark is read first and the log last: a running member changes them in the other order.
+    LogPosition installed = StateFolder.installedAt(state).orElse(null);
+    Path work = temporaryFolder(source.workDirectory());
+    try {
+      RocksStore store =
+          RocksStore.openCopy(state, work.resolve("state"), StoreSettings.forHeap(HEAP_BYTES));
+      try {
+        progress.begin("checking the state's files");
+        store.checkTables();
+        ReplayedMember member = replay(source, store, installed, progress);
+        try (ReadView _ = member.view()) {
+          return reader.apply(member);
+        }
+      } finally {
+        store.close();
+      }
+    } finally {
+      StateFolder.delete(work);
+    }
+  }
+
+  private static ReplayedMember replay(
+      Source source, RocksStore store, @Nullable LogPosition installed, ProgressLines progress) {
+    KvStateMachine kv = KvStateMachine.open(store, ApplyBounds.within(HEAP_BYTES));
+    var applied = new LogPosition(kv.appliedTerm(), kv.appliedIndex());
+    EntryApplier applier;
+    try (ReadView view = kv.view()) {
+      applier = new EntryApplier(kv, StateHolder.cluster(view));
+    }
+    progress.begin("reading the log");
+    try (ReadOnlyLog log = openLog(source)) {
+      progress.begin("applying the log", log.recovered().last().index() - applied.index());
+      HardState hardState =
+          log.replay(
+              applied,
+              installed,
+              entries -> {
+                applier.apply(entries).applied().view().close();
+                progress.advance(entries.size());
+              });
+      Instant written =
+          modified(source.directory().folders().log().resolve(log.segmentNames().getLast()));
+      return new ReplayedMember(kv.view(), hardState, applied.index(), written);
+    }
+  }
+
+  private static ReadOnlyLog openLog(Source source) {
+    ReadOnlyDirectory directory = source.directory();
+    Path folder = directory.folders().log();
+    if (!Files.isDirectory(folder) || !DiskLog.isIn(folder)) {
+      throw missing("log (a member that ran with --wal-dir needs that flag here)", folder);
+    }
+    var identity =
+        new LogIdentity(directory.identity().clusterId(), directory.identity().memberId());
+    return new ReadOnlyLog(SegmentFolder.forReading(folder), identity, source.running());
+  }
+
+  private static OfflineFailure missing(String what, Path folder) {
+    return new OfflineFailure(
+        Reason.DAMAGED,
+        "%s holds no %s: use another member's directory, or a backup".formatted(folder, what));
+  }
+
+  private static Path temporaryFolder(Path parent) {
+    try {
+      return Files.createTempDirectory(Files.createDirectories(parent), "kvorum-replay");
+    } catch (IOException e) {
+      throw new UncheckedIOException(
+          "cannot write to %s: %s; choose another --work-dir".formatted(parent, e), e);
+    }
+  }
+
+  private static Instant modified(Path file) {
+    try {
+      return Files.getLastModifiedTime(file).toInstant();
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot read the time of " + file + ": " + e, e);
+    }
+  }
+}

@@ -1,0 +1,87 @@
+package io.kvorum.node.server.offline;
+
+import io.kvorum.node.backup.bolt.BoltImage;
+import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.runtime.config.Version;
+import io.kvorum.node.server.backup.Backups;
+import io.kvorum.node.server.snapshot.StateFolder;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.MessageDigest;
+import java.util.HexFormat;
+import java.util.Set;
+
+/// A backup file that was written from a view.
+///
+/// @param sha256 of the whole file, as `sha256sum` prints it
+record SavedBackup(long sizeBytes, String sha256) {
+
+  /// Writes the file, which appears only when it is whole and durable. Only its owner can read it.
+  static SavedBackup write(ReadView view, Path file, ProgressLines progress) {
+    progress.begin("measuring the backup");
+    BoltImage image = Backups.image(view, Version.ETCD_CLUSTER);
+    progress.begin("writing the backup", image.sizeBytes());
+    Path part = file.resolveSibling(file.getFileName() + ".part");
+    try {
+      // A leftover file may have other permissions.
+      Files.deleteIfExists(part);
+      try {
+        SavedBackup saved = write(image, part, progress);
+        Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+        StateFolder.sync(file.toAbsolutePath().resolveSibling(""));
+        return saved;
+      } finally {
+        Files.deleteIfExists(part);
+      }
+    } catch (IOException e) {
+      throw failure(part, e);
+    }
+  }
+
+  private static SavedBackup write(BoltImage image, Path part, ProgressLines progress)
+      throws IOException {
+    MessageDigest ofDatabase = BackupFile.sha256();
+    MessageDigest ofFile = BackupFile.sha256();
+    try (FileChannel channel =
+        FileChannel.open(
+            part,
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+      BoltImage.Sink sink =
+          (bytes, length) -> {
+            ofFile.update(bytes, 0, length);
+            append(channel, ByteBuffer.wrap(bytes, 0, length), part);
+            progress.advance(length);
+          };
+      image.writeTo((bytes, length) -> {
+        ofDatabase.update(bytes, 0, length);
+        sink.accept(bytes, length);
+      });
+      sink.accept(ofDatabase.digest(), BackupFile.HASH_BYTES);
+      channel.force(true);
+      return new SavedBackup(channel.size(), HexFormat.of().formatHex(ofFile.digest()));
+    }
+  }
+
+  private static void append(FileChannel channel, ByteBuffer bytes, Path part) {
+    try {
+      while (bytes.hasRemaining()) {
+        channel.write(bytes);
+      }
+    } catch (IOException e) {
+      throw failure(part, e);
+    }
+  }
+
+  private static UncheckedIOException failure(Path file, IOException e) {
+    return new UncheckedIOException("cannot write " + file + ": " + e, e);
+  }
+}
