@@ -34,6 +34,7 @@ final class AdmissionRules {
             Map.entry("pods", new PodRules()),
             Map.entry("deployments.apps", new WorkloadRules()),
             Map.entry("replicasets.apps", new WorkloadRules()),
+            Map.entry("jobs.batch", new JobRules()),
             Map.entry("services", new ServiceRules(serviceAddresses)),
             Map.entry("persistentvolumeclaims", new VolumeRules.Claims(store)),
             Map.entry("persistentvolumes", new VolumeRules.Volumes()),

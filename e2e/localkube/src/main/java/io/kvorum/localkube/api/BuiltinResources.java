@@ -38,6 +38,7 @@ final class BuiltinResources {
         fields=reason,reportingComponent,source,type
       apps/v1 Deployment deployments namespaced short=deploy categories=all sub=status,scale
       apps/v1 ReplicaSet replicasets namespaced short=rs categories=all sub=status,scale
+      batch/v1 Job jobs namespaced categories=all sub=status
       policy/v1 PodDisruptionBudget poddisruptionbudgets namespaced short=pdb sub=status
       policy/v1beta1 PodDisruptionBudget poddisruptionbudgets namespaced short=pdb sub=status
       coordination.k8s.io/v1 Lease leases namespaced

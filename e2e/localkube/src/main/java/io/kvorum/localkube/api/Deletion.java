@@ -2,6 +2,7 @@ package io.kvorum.localkube.api;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.json.PodJson;
 import io.kvorum.localkube.store.ObjectStore;
 import io.kvorum.localkube.store.StoredObject;
 import io.kvorum.localkube.store.WriteResult;
@@ -85,12 +86,10 @@ final class Deletion {
 
   /// Only Pods that may be running have a grace period.
   private static long grace(ObjectNode object, ObjectRef target, DeleteOptions options) {
-    String phase = Json.text(object, "status", "phase");
     boolean running =
         target.type().qualified().equals("pods")
             && !Json.text(object, "spec", "nodeName").isEmpty()
-            && !phase.equals("Succeeded")
-            && !phase.equals("Failed");
+            && !PodJson.isOver(object);
     if (!running) {
       return 0;
     }

@@ -3,6 +3,7 @@ package io.kvorum.localkube.api;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.json.PodJson;
 import java.util.List;
 
 /// Computes PodDisruptionBudgets, and rejects evictions that would violate one.
@@ -19,6 +20,9 @@ public final class Disruptions {
 
   /// Throws when evicting this Pod would break a budget.
   public void checkEviction(ObjectNode pod) {
+    if (PodJson.isOver(pod)) {
+      return;
+    }
     String namespace = Json.text(pod, "metadata", "namespace");
     for (ObjectNode each : api.all(api.type("poddisruptionbudgets.policy"), namespace)) {
       boolean covers = Selector.ofObject(each.path("spec").path("selector")).selects(pod);
@@ -31,6 +35,21 @@ public final class Disruptions {
                 + ".");
       }
     }
+  }
+
+  /// Gives an unfinished Pod the condition DisruptionTarget, which a Job's failure policy can
+  /// match.
+  public static ObjectNode mark(ObjectNode pod, String reason, String message) {
+    if (!PodJson.isOver(pod) && !Json.condition(pod, "DisruptionTarget")) {
+      Json.withArray(Json.with(pod, "status"), "conditions")
+          .addObject()
+          .put("type", "DisruptionTarget")
+          .put("status", "True")
+          .put("lastTransitionTime", Metadata.now())
+          .put("reason", reason)
+          .put("message", message);
+    }
+    return pod;
   }
 
   private static boolean tolerates(ObjectNode budget) {

@@ -49,7 +49,9 @@ final class Metadata {
   static void prepareCreate(ObjectNode object, ResourceType type, String namespace) {
     ObjectNode metadata = Json.with(object, "metadata");
     if (Json.text(metadata, "name").isEmpty() && Json.has(metadata, "generateName")) {
-      metadata.put("name", Json.text(metadata, "generateName") + suffix());
+      String base = Json.text(metadata, "generateName");
+      int kept = Math.min(base.length(), MAX_LABEL - SUFFIX_LENGTH);
+      metadata.put("name", base.substring(0, kept) + suffix());
     }
     if (type.namespaced()) {
       metadata.put("namespace", namespace);
@@ -113,18 +115,22 @@ final class Metadata {
   static List<FieldError> check(ObjectNode object, ResourceType type) {
     var errors = new ArrayList<FieldError>();
     checkName(Json.text(object, "metadata", "name"), type, errors);
-    JsonNode labels = object.path("metadata").path("labels");
-    for (Map.Entry<String, JsonNode> label : Json.fields(labels)) {
-      checkKey(label.getKey(), "metadata.labels", errors);
-      checkValue(label.getValue().asText(), "metadata.labels", errors);
-    }
-    for (Map.Entry<String, JsonNode> each : Json.fields(object, "metadata", "annotations")) {
-      checkKey(Json.lower(each.getKey()), "metadata.annotations", errors);
-    }
+    checkLabelsAndAnnotations(object.path("metadata"), "metadata", errors);
     for (String finalizer : Json.texts(object, "metadata", "finalizers")) {
       checkKey(finalizer, "metadata.finalizers", errors);
     }
     return errors;
+  }
+
+  /// Validates the labels and annotations of an object or of a template.
+  static void checkLabelsAndAnnotations(JsonNode metadata, String path, List<FieldError> errors) {
+    for (Map.Entry<String, JsonNode> label : Json.fields(metadata, "labels")) {
+      checkKey(label.getKey(), path + ".labels", errors);
+      checkValue(label.getValue().asText(), path + ".labels", errors);
+    }
+    for (Map.Entry<String, JsonNode> each : Json.fields(metadata, "annotations")) {
+      checkKey(Json.lower(each.getKey()), path + ".annotations", errors);
+    }
   }
 
   private static void checkName(String name, ResourceType type, List<FieldError> errors) {

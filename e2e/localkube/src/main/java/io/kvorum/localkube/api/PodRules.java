@@ -124,6 +124,7 @@ final class PodRules implements KindRules {
     }
     Set<String> volumes = new HashSet<>();
     Json.items(spec, "volumes").forEach(each -> volumes.add(Json.text(each, "name")));
+    checkEphemeralVolumes(spec, path, errors);
     Set<String> names = new HashSet<>();
     for (String list : List.of("initContainers", "containers")) {
       List<JsonNode> containers = Json.items(spec, list);
@@ -133,6 +134,17 @@ final class PodRules implements KindRules {
       }
     }
     return errors;
+  }
+
+  private static void checkEphemeralVolumes(JsonNode spec, String path, List<FieldError> errors) {
+    List<JsonNode> volumes = Json.items(spec, "volumes");
+    for (int i = 0; i < volumes.size(); i++) {
+      JsonNode template = Json.at(volumes.get(i), "ephemeral", "volumeClaimTemplate");
+      if (template != null) {
+        String here = path + ".volumes[" + i + "].ephemeral.volumeClaimTemplate.spec";
+        errors.addAll(VolumeRules.Claims.checkSpec(template, here));
+      }
+    }
   }
 
   private static void checkContainer(
@@ -162,6 +174,14 @@ final class PodRules implements KindRules {
                 path + ".volumeMounts[" + i + "].name",
                 FieldError.Kind.INVALID,
                 "Not found: \"" + Json.text(mounts.get(i), "name") + "\""));
+      }
+      String subPath = Json.text(mounts.get(i), "subPath");
+      if (subPath.startsWith("/")) {
+        errors.add(
+            FieldError.invalid(path + ".volumeMounts.subPath", subPath, "must be a relative path"));
+      } else if (("/" + subPath + "/").contains("/../")) {
+        errors.add(
+            FieldError.invalid(path + ".volumeMounts.subPath", subPath, "must not contain '..'"));
       }
     }
   }

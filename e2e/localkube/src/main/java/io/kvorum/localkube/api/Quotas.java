@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.IntNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.json.PodJson;
 import io.kvorum.localkube.schema.Quantity;
 import io.kvorum.localkube.store.ObjectStore;
 import io.kvorum.localkube.store.StoredObject;
@@ -79,6 +80,11 @@ final class Quotas {
   /// The amounts of a resource that an object uses. A container that sets none gives a missing
   /// node.
   private static List<JsonNode> amounts(String resource, ResourceType type, ObjectNode object) {
+    if (type.qualified().equals("pods")
+        && PodJson.isOver(object)
+        && !resource.startsWith("count/")) {
+      return List.of();
+    }
     if (resource.equals(type.qualified()) || resource.equals("count/" + type.qualified())) {
       return List.of(IntNode.valueOf(1));
     }

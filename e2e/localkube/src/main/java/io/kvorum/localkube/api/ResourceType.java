@@ -52,6 +52,7 @@ public record ResourceType(
       Set.of(
           "deployments.apps",
           "replicasets.apps",
+          "jobs.batch",
           "poddisruptionbudgets.policy",
           "networkpolicies.networking.k8s.io",
           "customresourcedefinitions.apiextensions.k8s.io");

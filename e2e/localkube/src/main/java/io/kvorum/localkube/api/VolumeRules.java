@@ -54,12 +54,18 @@ final class VolumeRules {
 
     @Override
     public List<FieldError> check(ObjectNode claim) {
+      return checkSpec(claim, "spec");
+    }
+
+    /// Validates the spec of a claim or of a claim template.
+    static List<FieldError> checkSpec(JsonNode claim, String path) {
       var errors = new ArrayList<FieldError>();
       if (Json.items(claim, "spec", "accessModes").isEmpty()) {
-        errors.add(FieldError.required("spec.accessModes", "at least 1 access mode is required"));
+        errors.add(
+            FieldError.required(path + ".accessModes", "at least 1 access mode is required"));
       }
       if (size(claim).isEmpty()) {
-        errors.add(FieldError.required("spec.resources[storage]", ""));
+        errors.add(FieldError.required(path + ".resources[storage]", ""));
       }
       return errors;
     }

@@ -9,6 +9,7 @@ import io.kvorum.localkube.api.Page;
 import io.kvorum.localkube.api.Patch;
 import io.kvorum.localkube.api.ResourceApi;
 import io.kvorum.localkube.http.HttpRequest;
+import io.kvorum.localkube.json.Json;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -91,14 +92,20 @@ final class ResourceHandler {
     };
   }
 
+  /// A deleted Job leaves its Pods behind unless the request names a policy, as in Kubernetes.
   private static DeleteOptions deletion(ResourceRequest call) {
     JsonNode body = call.request().body().length == 0 ? null : call.parsed();
     HttpRequest request = call.request();
+    String propagation = request.parameter("propagationPolicy");
+    boolean stated =
+        !propagation.isEmpty()
+            || Json.has(body, "propagationPolicy")
+            || Json.has(body, "orphanDependents");
+    if (!stated && call.type().qualified().equals("jobs.batch")) {
+      propagation = "Orphan";
+    }
     return DeleteOptions.of(
-        body,
-        request.parameter("gracePeriodSeconds"),
-        request.parameter("propagationPolicy"),
-        call.dryRun());
+        body, request.parameter("gracePeriodSeconds"), propagation, call.dryRun());
   }
 
   private void deleteAll(ResourceRequest call) throws IOException {

@@ -103,6 +103,10 @@ final class SubresourceHandler {
     ObjectNode body = call.body();
     ObjectNode pod = api.get(call.target(""));
     new Disruptions(api).checkEviction(pod);
+    api.modify(
+        call.target("status"),
+        now -> Disruptions.mark(now, "EvictionByEvictionAPI", "Eviction API: evicting"),
+        call.writeOptions());
     api.delete(
         call.target(""), DeleteOptions.of(Json.at(body, "deleteOptions"), "", "", call.dryRun()));
     return ApiException.status(201, "Success", "", "", null);

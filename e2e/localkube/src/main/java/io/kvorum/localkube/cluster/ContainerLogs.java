@@ -5,6 +5,7 @@ import io.kvorum.localkube.api.ObjectRef;
 import io.kvorum.localkube.api.ResourceApi;
 import io.kvorum.localkube.apiserver.PodLogs;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.json.PodJson;
 import io.kvorum.localkube.kubelet.Kubelet;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,9 +56,7 @@ final class ContainerLogs implements PodLogs {
   public boolean growing(String namespace, String pod, String container) {
     return api.find(new ObjectRef(api.type("pods"), namespace, pod, ""))
         .map(found ->
-            Stream.of("containerStatuses", "initContainerStatuses")
-                .flatMap(list -> Json.items(found, "status", list).stream())
-                .anyMatch(each -> runs(each, container)))
+            PodJson.containerStatuses(found).stream().anyMatch(each -> runs(each, container)))
         .orElse(false);
   }
 

@@ -152,6 +152,28 @@ final class ControllerClient {
     return reference;
   }
 
+  /// A new Pod from the template of a ReplicaSet or a Job.
+  static ObjectNode podOf(ObjectNode owner) {
+    ObjectNode pod = fromTemplate(owner.path("spec").path("template"), owner);
+    Json.with(pod, "metadata").put("generateName", name(owner) + "-");
+    return pod;
+  }
+
+  /// A new object without a name, which the owner controls.
+  static ObjectNode fromTemplate(JsonNode template, ObjectNode owner) {
+    ObjectNode object = Json.object();
+    ObjectNode metadata = object.putObject("metadata").put("namespace", namespace(owner));
+    for (String field : List.of("labels", "annotations")) {
+      JsonNode value = Json.at(template, "metadata", field);
+      if (value != null) {
+        metadata.set(field, value.deepCopy());
+      }
+    }
+    metadata.putArray("ownerReferences").add(controlledBy(owner));
+    object.set("spec", template.path("spec").deepCopy());
+    return object;
+  }
+
   static boolean isControlledBy(ObjectNode object, ObjectNode owner) {
     return Json.items(object, "metadata", "ownerReferences").stream()
         .anyMatch(

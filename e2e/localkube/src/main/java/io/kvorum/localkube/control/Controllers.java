@@ -3,6 +3,7 @@ package io.kvorum.localkube.control;
 import io.kvorum.localkube.api.ResourceApi;
 import io.kvorum.localkube.store.ObjectKey;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 
 /// Runs all controllers in one loop. Every change triggers each of them once, which is cheap for
@@ -18,10 +19,12 @@ public final class Controllers implements AutoCloseable {
         List.of(
             new DeploymentController(objects),
             new ReplicaSetController(objects),
+            new JobController(objects, InstantSource.system()),
+            new EphemeralVolumeController(objects),
             new EndpointsController(objects),
             new GarbageCollector(objects),
             new NamespaceController(objects),
-            new NodeLifecycleController(objects),
+            new NodeLifecycleController(objects, InstantSource.system()),
             new HousekeepingController(objects));
     this.loop = new ControlLoop("controllers", api, Controllers::matters, this::reconcile);
   }
@@ -34,8 +37,7 @@ public final class Controllers implements AutoCloseable {
   private Duration reconcile() {
     Duration next = Controller.NO_HURRY;
     for (Controller each : all) {
-      Duration wanted = each.reconcile();
-      next = wanted.compareTo(next) < 0 ? wanted : next;
+      next = Controller.shorter(next, each.reconcile());
     }
     return next;
   }

@@ -10,26 +10,25 @@ import io.kvorum.localkube.api.ResourceType;
 import io.kvorum.localkube.api.WriteOptions;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.kubelet.KubeletApi;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BinaryOperator;
 import java.util.function.UnaryOperator;
-import java.util.zip.CRC32C;
 
 /// The kubelet's client, which calls the API in the same process.
 public final class DirectKubeletApi implements KubeletApi {
 
   private static final WriteOptions OPTIONS = WriteOptions.of("kubelet");
-  private static final String COMPONENT = "kubelet";
 
   private final ResourceApi api;
+  private final ComponentEvents events;
   private final BinaryOperator<String> credentials;
 
   /// @param credentials returns a service account's kubeconfig, given its namespace and name
   public DirectKubeletApi(ResourceApi api, BinaryOperator<String> credentials) {
     this.api = api;
+    this.events = new ComponentEvents(api, "kubelet");
     this.credentials = credentials;
   }
 
@@ -95,61 +94,9 @@ public final class DirectKubeletApi implements KubeletApi {
     }
   }
 
-  /// Identical events are merged into one Event with a count.
   @Override
   public void event(ObjectNode about, String type, String reason, String message) {
-    String namespace =
-        ControllerClient.namespace(about).isEmpty() ? "default" : ControllerClient.namespace(about);
-    String name =
-        ControllerClient.name(about)
-            + "."
-            + hash(ControllerClient.uid(about) + type + reason + message);
-    var target = new ObjectRef(api.type("events"), namespace, name, "");
-    try {
-      if (api.find(target).isPresent()) {
-        api.rewrite(target, DirectKubeletApi::again, OPTIONS);
-      } else {
-        api.create(target.type(), namespace, event(about, name, type, reason, message), OPTIONS);
-      }
-    } catch (ApiException e) {
-      // Events are best effort. The namespace may be gone, or the Event may already exist.
-    }
-  }
-
-  private static String hash(String text) {
-    var crc = new CRC32C();
-    crc.update(text.getBytes(StandardCharsets.UTF_8));
-    return Long.toHexString(crc.getValue());
-  }
-
-  private static ObjectNode again(ObjectNode event) {
-    event.put("count", Json.number(event, 1, "count") + 1);
-    event.put("lastTimestamp", ControllerClient.now());
-    return event;
-  }
-
-  private static ObjectNode event(
-      ObjectNode about, String name, String type, String reason, String message) {
-    ObjectNode event = Json.object();
-    event.put("apiVersion", "v1").put("kind", "Event");
-    event.putObject("metadata").put("name", name);
-    ObjectNode object = event.putObject("involvedObject");
-    object.put("apiVersion", Json.text(about, "apiVersion"));
-    object.put("kind", Json.text(about, "kind"));
-    object.put("name", ControllerClient.name(about));
-    if (!ControllerClient.namespace(about).isEmpty()) {
-      object.put("namespace", ControllerClient.namespace(about));
-    }
-    object.put("uid", ControllerClient.uid(about));
-    object.put("resourceVersion", Json.text(about, "metadata", "resourceVersion"));
-    event.put("type", type).put("reason", reason).put("message", message);
-    event.putObject("source").put("component", COMPONENT);
-    event.put("reportingComponent", COMPONENT);
-    event
-        .put("firstTimestamp", ControllerClient.now())
-        .put("lastTimestamp", ControllerClient.now());
-    event.put("count", 1);
-    return event;
+    events.record(about, type, reason, message);
   }
 
   @Override

@@ -4,9 +4,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.api.DeleteOptions;
 import io.kvorum.localkube.api.DeleteOptions.Propagation;
+import io.kvorum.localkube.api.Disruptions;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.json.PodJson;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -24,9 +27,11 @@ final class NodeLifecycleController implements Controller {
   private static final Duration QUARANTINE = Duration.ofSeconds(40);
 
   private final ControllerClient objects;
+  private final InstantSource clock;
   private final Map<String, Instant> missingSince = new HashMap<>();
 
-  NodeLifecycleController(ControllerClient objects) {
+  NodeLifecycleController(ControllerClient objects, InstantSource clock) {
+    this.clock = clock;
     this.objects = objects;
   }
 
@@ -42,7 +47,7 @@ final class NodeLifecycleController implements Controller {
       taint(node, lost);
       if (lost) {
         for (ObjectNode pod : on(node, pods)) {
-          next = shorter(next, evict(pod, node));
+          next = Controller.shorter(next, evict(pod, node));
         }
       }
     }
@@ -50,7 +55,9 @@ final class NodeLifecycleController implements Controller {
     for (ObjectNode pod : pods) {
       String node = Json.text(pod, "spec", "nodeName");
       if (!node.isEmpty() && !names.contains(node)) {
-        next = shorter(next, collect(pod, missingSince.computeIfAbsent(node, _ -> Instant.now())));
+        next =
+            Controller.shorter(
+                next, collect(pod, missingSince.computeIfAbsent(node, _ -> clock.instant())));
       }
     }
     return next;
@@ -58,16 +65,22 @@ final class NodeLifecycleController implements Controller {
 
   /// Removes a Pod of a deleted node after the quarantine. Returns the time left.
   private Duration collect(ObjectNode pod, Instant since) {
-    Duration left = Duration.between(Instant.now(), since.plus(QUARANTINE));
+    Duration left = Duration.between(clock.instant(), since.plus(QUARANTINE));
     if (left.isPositive()) {
       return left.plusMillis(10);
     }
+    objects.change("pods", pod, NodeLifecycleController::failed);
     objects.delete(objects.api().type("pods"), pod, DeleteOptions.now(ControllerClient.uid(pod)));
     return NO_HURRY;
   }
 
-  private static Duration shorter(Duration a, Duration b) {
-    return a.compareTo(b) < 0 ? a : b;
+  /// No kubelet will report the end of a Pod whose node is gone, and its Job may wait for it.
+  private static ObjectNode failed(ObjectNode pod) {
+    if (!PodJson.isOver(pod)) {
+      Disruptions.mark(pod, "DeletionByPodGC", "PodGC: node no longer exists");
+      Json.with(pod, "status").put("phase", "Failed");
+    }
+    return pod;
   }
 
   private static List<ObjectNode> on(ObjectNode node, List<ObjectNode> pods) {
@@ -119,13 +132,19 @@ final class NodeLifecycleController implements Controller {
             .filter(time -> !time.isEmpty())
             .map(Instant::parse)
             .findFirst()
-            .orElse(Instant.now());
+            .orElse(clock.instant());
     long tolerated = tolerated(pod);
     if (tolerated < 0) {
       return NO_HURRY;
     }
-    Duration left = Duration.between(Instant.now(), since.plusSeconds(tolerated));
+    Duration left = Duration.between(clock.instant(), since.plusSeconds(tolerated));
     if (left.isNegative() || left.isZero()) {
+      objects.change(
+          "pods",
+          pod,
+          now ->
+              Disruptions.mark(
+                  now, "DeletionByTaintManager", "Taint manager: deleting due to NoExecute taint"));
       objects.delete(objects.api().type("pods"), pod, Propagation.BACKGROUND);
       return NO_HURRY;
     }

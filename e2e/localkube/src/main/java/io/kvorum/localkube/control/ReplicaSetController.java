@@ -1,10 +1,10 @@
 package io.kvorum.localkube.control;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.api.DeleteOptions.Propagation;
 import io.kvorum.localkube.api.Selector;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.json.PodJson;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -38,9 +38,7 @@ final class ReplicaSetController implements Controller {
     Selector selector = Selector.ofObject(set.path("spec").path("selector"));
     var pods = new ArrayList<ObjectNode>();
     for (ObjectNode pod : objects.in("pods", ControllerClient.namespace(set))) {
-      String phase = Json.text(pod, "status", "phase");
-      boolean over = phase.equals("Failed") || phase.equals("Succeeded");
-      if (over || ControllerClient.ending(pod) || !selector.selects(pod)) {
+      if (PodJson.isOver(pod) || ControllerClient.ending(pod) || !selector.selects(pod)) {
         continue;
       }
       boolean stray =
@@ -66,7 +64,7 @@ final class ReplicaSetController implements Controller {
   private void settle(ObjectNode set, List<ObjectNode> pods) {
     long wanted = Json.number(set, 1, "spec", "replicas");
     for (long missing = wanted - pods.size(); missing > 0; missing--) {
-      objects.create("pods", pod(set));
+      objects.create("pods", ControllerClient.podOf(set));
     }
     pods.stream()
         .sorted(Comparator.comparing(ReplicaSetController::scaleDownKey))
@@ -82,23 +80,6 @@ final class ReplicaSetController implements Controller {
     var inverted = new StringBuilder();
     age.chars().forEach(c -> inverted.append((char) (Character.MAX_VALUE - c)));
     return placed + ready + inverted;
-  }
-
-  private static ObjectNode pod(ObjectNode set) {
-    ObjectNode pod = Json.object();
-    JsonNode template = set.path("spec").path("template");
-    ObjectNode metadata = pod.putObject("metadata");
-    metadata.put("generateName", ControllerClient.name(set) + "-");
-    metadata.put("namespace", ControllerClient.namespace(set));
-    for (String field : List.of("labels", "annotations")) {
-      JsonNode value = Json.at(template, "metadata", field);
-      if (value != null) {
-        metadata.set(field, value.deepCopy());
-      }
-    }
-    metadata.putArray("ownerReferences").add(ControllerClient.controlledBy(set));
-    pod.set("spec", template.path("spec").deepCopy());
-    return pod;
   }
 
   private void report(ObjectNode set, List<ObjectNode> pods) {

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// Pod's address.
 record ContainerCommand(List<String> arguments, Map<String, String> environment) {
 
-  private static final Pattern VARIABLE = Pattern.compile("\\$(\\$?)\\(([A-Za-z_][\\w.-]*)\\)");
+  private static final Pattern VARIABLE = Pattern.compile("\\$\\$|\\$\\(([A-Za-z_][\\w.-]*)\\)");
   private static final Pattern ANY_ADDRESS = Pattern.compile("(?<![\\w.])0\\.0\\.0\\.0(?![\\w.])");
 
   /// A required value is missing. The message goes into the container's waiting state.
@@ -39,7 +39,7 @@ record ContainerCommand(List<String> arguments, Map<String, String> environment)
   static ContainerCommand of(JsonNode container, ImageCatalogue.Image image, Place place) {
     Map<String, String> environment = environment(container, place);
     List<String> command = expanded(container, "command", environment, place);
-    List<String> arguments = new ArrayList<>(command.isEmpty() ? image.entrypoint() : command);
+    List<String> arguments = new ArrayList<>(image.resolve(command));
     arguments.addAll(expanded(container, "args", environment, place));
     environment.replaceAll((_, value) -> localised(value, place));
     return new ContainerCommand(List.copyOf(arguments), environment);
@@ -96,7 +96,12 @@ record ContainerCommand(List<String> arguments, Map<String, String> environment)
             ConfigEntries.all(place, kind + "s", Json.text(reference, "name"), optional).get(key);
         if (value == null && !optional) {
           throw new Missing(
-              "no key %s in %s %s".formatted(key, kind, Json.text(reference, "name")));
+              "couldn't find key %s in %s %s/%s"
+                  .formatted(
+                      key,
+                      kind.equals("secret") ? "Secret" : "ConfigMap",
+                      Json.text(place.pod(), "metadata", "namespace"),
+                      Json.text(reference, "name")));
         }
         return value == null ? null : ConfigEntries.text(value);
       }
@@ -121,16 +126,13 @@ record ContainerCommand(List<String> arguments, Map<String, String> environment)
     };
   }
 
-  /// Expands `$(NAME)` if the variable is defined, as Kubernetes does. `$$(NAME)` escapes it.
+  /// Expands `$(NAME)` if the variable is defined, as Kubernetes does. `$$` is one `$`.
   static String expand(String text, Map<String, String> environment) {
     return VARIABLE
         .matcher(text)
         .replaceAll(found -> {
-          String name = found.group(2);
-          if (!found.group(1).isEmpty()) {
-            return Matcher.quoteReplacement("$(" + name + ")");
-          }
-          String value = environment.get(name);
+          String name = found.group(1);
+          String value = name == null ? "$" : environment.get(name);
           return Matcher.quoteReplacement(value == null ? found.group() : value);
         });
   }
@@ -148,7 +150,7 @@ record ContainerCommand(List<String> arguments, Map<String, String> environment)
             .sorted(Comparator.comparingInt(String::length).reversed())
             .map(Pattern::quote)
             .collect(Collectors.joining("|"));
-    return Pattern.compile("(?<![\\w./-])(" + anyMount + ")(?=$|[/:,;\\s\"'])")
+    return Pattern.compile("(?:(?<![\\w./-])|(?<=file://))(" + anyMount + ")(?=$|[/:,;\\s\"'])")
         .matcher(text)
         .replaceAll(found -> Matcher.quoteReplacement(String.valueOf(mounts.get(found.group(1)))));
   }

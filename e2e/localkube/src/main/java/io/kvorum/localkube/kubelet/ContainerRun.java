@@ -36,9 +36,10 @@ final class ContainerRun {
 
   record Waiting(String reason, String message) implements State {}
 
-  record Running(Process process, Instant since) implements State {}
+  record Running(Process process, Instant since, TerminationMessage message) implements State {}
 
-  record Ended(int exitCode, String reason, Instant since, Instant until) implements State {}
+  record Ended(int exitCode, String reason, String message, Instant since, Instant until)
+      implements State {}
 
   /// The dependencies of a run.
   ///
@@ -70,11 +71,13 @@ final class ContainerRun {
               ? new Ended(
                   (int) Json.number(ended, 0, "exitCode"),
                   Json.text(ended, "reason"),
+                  Json.text(ended, "message"),
                   Instant.parse(Json.text(ended, "startedAt")),
                   Instant.parse(Json.text(ended, "finishedAt")))
               : new Ended(
                   SIGKILL_EXIT,
                   "Error",
+                  "",
                   Instant.parse(Json.text(before, "state", "running", "startedAt")),
                   now());
     }
@@ -111,22 +114,22 @@ final class ContainerRun {
 
   /// Updates the state if the process has exited.
   void look() {
-    if (state instanceof Running(Process process, Instant since) && !process.isAlive()) {
-      ended(process, since);
+    if (state instanceof Running running && !running.process().isAlive()) {
+      ended(running);
     }
   }
 
-  private void ended(Process process, Instant since) {
+  private void ended(Running run) {
     probing.countDown();
     ready = false;
     started = false;
-    around.processes().ended(around.processName());
-    int exitCode = process.exitValue();
+    around.processes().ended(around.processName(), run.process());
+    int exitCode = run.process().exitValue();
     String reason = exitCode == 0 ? "Completed" : "Error";
-    boolean steady = Duration.between(since, Instant.now()).compareTo(STEADY) >= 0;
+    boolean steady = Duration.between(run.since(), Instant.now()).compareTo(STEADY) >= 0;
     quickEnds = steady ? 0 : quickEnds + 1;
     notBefore = Instant.now().plus(pause());
-    state = new Ended(exitCode, reason, since, now());
+    state = new Ended(exitCode, reason, run.message().read(exitCode), run.since(), now());
   }
 
   private Duration pause() {
@@ -157,11 +160,12 @@ final class ContainerRun {
     if (state instanceof Ended ended) {
       last = ended;
     }
+    var message = TerminationMessage.prepare(container, place.mounts(), start.log());
     Process process = around.processes().start(start);
     if (again) {
       restarts++;
     }
-    state = new Running(process, now());
+    state = new Running(process, now(), message);
     var _ = process.onExit().thenRun(around.wake());
     probe(process, place);
   }
@@ -286,7 +290,7 @@ final class ContainerRun {
 
   /// Ends the process: SIGTERM, and SIGKILL after the grace period. Blocks until it is gone.
   void stop(Duration grace) {
-    if (state instanceof Running(Process process, _)) {
+    if (state instanceof Running(Process process, _, _)) {
       stopProcess(process, grace);
       look();
     }
@@ -319,7 +323,7 @@ final class ContainerRun {
     status.put("started", state instanceof Running && started);
     status.put("restartCount", restarts);
     describe(Json.with(status, "state"), state);
-    if (state instanceof Running(Process process, _)) {
+    if (state instanceof Running(Process process, _, _)) {
       status.put("containerID", "process://" + process.pid());
     }
     ObjectNode lastState = status.putObject("lastState");
@@ -337,13 +341,18 @@ final class ContainerRun {
           waiting.put("message", message);
         }
       }
-      case Running(_, Instant since) -> at.putObject("running").put("startedAt", "" + since);
-      case Ended(int exitCode, String reason, Instant since, Instant until) ->
-          at.putObject("terminated")
-              .put("exitCode", exitCode)
-              .put("reason", reason)
-              .put("startedAt", "" + since)
-              .put("finishedAt", "" + until);
+      case Running(_, Instant since, _) -> at.putObject("running").put("startedAt", "" + since);
+      case Ended(int exitCode, String reason, String message, Instant since, Instant until) -> {
+        ObjectNode terminated =
+            at.putObject("terminated")
+                .put("exitCode", exitCode)
+                .put("reason", reason)
+                .put("startedAt", "" + since)
+                .put("finishedAt", "" + until);
+        if (!message.isEmpty()) {
+          terminated.put("message", message);
+        }
+      }
     }
   }
 }

@@ -2,7 +2,9 @@ package io.kvorum.localkube.kubelet;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Maps image names to local programs.
 public final class ImageCatalogue {
@@ -11,7 +13,25 @@ public final class ImageCatalogue {
   ///
   /// @param entrypoint what runs unless the container sets a command
   /// @param namedHosts how it resolves the cluster's names
-  public record Image(List<String> entrypoint, NamedHosts namedHosts) {}
+  /// @param commands the local programs behind the image's own commands, such as `ctl`
+  public record Image(
+      List<String> entrypoint, NamedHosts namedHosts, Map<String, List<String>> commands) {
+
+    Image(List<String> entrypoint, NamedHosts namedHosts) {
+      this(entrypoint, namedHosts, Map.of());
+    }
+
+    /// The local command line for a container's `command`, which may be empty.
+    List<String> resolve(List<String> command) {
+      if (command.isEmpty()) {
+        return entrypoint;
+      }
+      List<String> program =
+          commands.getOrDefault(
+              command.getFirst().replaceFirst("^/usr/local/bin/", ""), command.subList(0, 1));
+      return Stream.concat(program.stream(), command.stream().skip(1)).toList();
+    }
+  }
 
   /// How a program resolves the names of Pods and Services.
   public enum NamedHosts {
@@ -32,17 +52,19 @@ public final class ImageCatalogue {
   public Optional<Image> find(String image) {
     String name = image.replaceFirst("@.*$", "").replaceFirst(":[^/:]*$", "");
     String last = name.substring(name.lastIndexOf('/') + 1);
+    List<String> ctl = List.of(launcher.toString(), "ctl");
     return switch (last) {
-      case "store" -> ours("node");
-      case "operator" -> ours("operator");
+      case "store" -> ours("node", Map.of("ctl", ctl, "etcdctl", ctl));
+      case "operator" -> ours("operator", Map.of());
       case "etcd" -> Optional.of(new Image(List.of("etcd"), NamedHosts.MOUNT));
       case "busybox", "debian", "alpine" -> Optional.of(new Image(List.of("sh"), NamedHosts.MOUNT));
       default -> Optional.empty();
     };
   }
 
-  private Optional<Image> ours(String program) {
-    return Optional.of(new Image(List.of(launcher.toString(), program), NamedHosts.JVM_FLAG));
+  private Optional<Image> ours(String program, Map<String, List<String>> commands) {
+    return Optional.of(
+        new Image(List.of(launcher.toString(), program), NamedHosts.JVM_FLAG, commands));
   }
 
   /// The supported images, for error messages.

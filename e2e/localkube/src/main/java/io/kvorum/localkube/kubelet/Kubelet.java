@@ -2,13 +2,13 @@ package io.kvorum.localkube.kubelet;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.json.PodJson;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Collectors;
 
 /// One kubelet for all nodes. It schedules Pods, provisions volumes, and runs a worker for each
@@ -76,7 +76,7 @@ public final class Kubelet implements AutoCloseable {
     site.hosts().update(pods, cluster.list("services"));
     for (ObjectNode pod : pods) {
       if (Json.text(pod, "spec", "nodeName").isEmpty()) {
-        schedule(pod, nodes, claims, volumes);
+        schedule(pod, nodes);
       }
     }
     provisioner.reconcile(claims, volumes, pods);
@@ -87,30 +87,41 @@ public final class Kubelet implements AutoCloseable {
     cluster.update("nodes", "", Json.text(node, "metadata", "name"), Nodes::withStatus);
   }
 
-  private void schedule(
-      ObjectNode pod, List<ObjectNode> nodes, List<ObjectNode> claims, List<ObjectNode> volumes) {
-    String namespace = Json.text(pod, "metadata", "namespace");
-    String name = Json.text(pod, "metadata", "name");
+  private void schedule(ObjectNode pod, List<ObjectNode> nodes) {
     if (Json.has(pod, "metadata", "deletionTimestamp")) {
-      cluster.remove("pods", namespace, name, Json.text(pod, "metadata", "uid"));
+      abandon(pod);
       return;
     }
-    Set<String> wanted =
-        Json.items(pod, "spec", "volumes").stream()
-            .map(volume -> Json.text(volume, "persistentVolumeClaim", "claimName"))
-            .collect(Collectors.toSet());
-    List<ObjectNode> own =
-        claims.stream()
-            .filter(claim -> Json.text(claim, "metadata", "namespace").equals(namespace))
-            .filter(claim -> wanted.contains(Json.text(claim, "metadata", "name")))
+    // The choice for the previous Pod may have changed the claims, so they are read again.
+    List<ObjectNode> claims =
+        cluster.list("persistentvolumeclaims").stream()
+            .filter(claim -> PodJson.uses(pod, claim))
             .toList();
-    var volumeNodes = new HashMap<String, String>();
-    volumes.forEach(volume ->
-        volumeNodes.put(Json.text(volume, "metadata", "name"), Provisioner.nodeOf(volume)));
-    switch (Scheduler.choose(pod, nodes, cluster.list("pods"), own, volumeNodes)) {
-      case Scheduler.Node(String node) -> assign(pod, node);
+    switch (Scheduler.choose(
+        pod, nodes, cluster.list("pods"), claims, cluster.list("persistentvolumes"))) {
+      case Scheduler.Node(String node) -> {
+        claims.forEach(claim -> provisioner.selectNode(claim, node));
+        assign(pod, node);
+      }
       case Scheduler.Unschedulable(String why) -> unschedulable(pod, why);
     }
+  }
+
+  /// Ends a Pod that was deleted before it got a node.
+  private void abandon(ObjectNode pod) {
+    String namespace = Json.text(pod, "metadata", "namespace");
+    String name = Json.text(pod, "metadata", "name");
+    cluster.update(
+        "pods",
+        namespace,
+        name,
+        next -> {
+          if (Json.has(next, "metadata", "deletionTimestamp")) {
+            Json.with(next, "status").put("phase", "Failed");
+          }
+          return next;
+        });
+    cluster.remove("pods", namespace, name, Json.text(pod, "metadata", "uid"));
   }
 
   private void assign(ObjectNode pod, String node) {
@@ -165,7 +176,7 @@ public final class Kubelet implements AutoCloseable {
       PodWorker worker = workers.computeIfAbsent(uid, _ -> PodWorker.start(site, pod));
       // A deleted node's processes are killed too, but its Pods' status is not updated.
       worker.setLost(lost.getOrDefault(node, true));
-      if (lost.getOrDefault(node, false)) {
+      if (lost.getOrDefault(node, false) && !PodJson.isOver(pod)) {
         reportLost(pod);
       }
       worker.wake();

@@ -20,21 +20,19 @@ final class PodStatus {
                 && Json.text(condition, "status").equals("True"));
   }
 
-  static boolean isOver(ObjectNode pod) {
-    String phase = Json.text(pod, "status", "phase");
-    return phase.equals("Succeeded") || phase.equals("Failed");
-  }
-
   /// The containers of a Pod.
   ///
   /// @param initDone whether all init containers have succeeded
-  record Runs(List<ContainerRun> init, List<ContainerRun> main, boolean initDone) {}
+  /// @param stopped whether the Pod is being deleted and its processes have ended
+  record Runs(
+      List<ContainerRun> init, List<ContainerRun> main, boolean initDone, boolean stopped) {}
 
   /// A copy of the Pod with its status brought up to date.
   static ObjectNode withStatus(ObjectNode pod, Runs runs, String address) {
     ObjectNode next = pod.deepCopy();
     ObjectNode status = Json.with(next, "status");
-    status.put("phase", phase(pod, runs));
+    String phase = phase(pod, runs);
+    status.put("phase", phase);
     status.put("hostIP", "127.0.0.1");
     status.put("podIP", address);
     status.putArray("podIPs").addObject().put("ip", address);
@@ -44,8 +42,14 @@ final class PodStatus {
     boolean ready = runs.initDone() && runs.main().stream().allMatch(ContainerRun::isReady);
     condition(status, "PodScheduled", true, "");
     condition(status, "Initialized", runs.initDone(), "ContainersNotInitialized");
-    condition(status, "ContainersReady", ready, "ContainersNotReady");
-    condition(status, "Ready", ready, "ContainersNotReady");
+    String unready =
+        switch (phase) {
+          case "Succeeded" -> "PodCompleted";
+          case "Failed" -> "PodFailed";
+          default -> "ContainersNotReady";
+        };
+    condition(status, "ContainersReady", ready, unready);
+    condition(status, "Ready", ready, unready);
     ArrayNode main = status.putArray("containerStatuses");
     runs.main().forEach(run -> main.add(run.status()));
     if (!runs.init().isEmpty()) {
@@ -76,6 +80,9 @@ final class PodStatus {
     }
     if (allEnded && !always && !(anyEndedBadly && policy.equals("OnFailure"))) {
       return anyEndedBadly ? "Failed" : "Succeeded";
+    }
+    if (runs.stopped() && !always) {
+      return "Failed";
     }
     return anyStarted ? "Running" : "Pending";
   }

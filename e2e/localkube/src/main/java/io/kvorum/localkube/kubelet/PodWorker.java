@@ -3,6 +3,7 @@ package io.kvorum.localkube.kubelet;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.json.PodJson;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -190,35 +191,38 @@ final class PodWorker {
   }
 
   private void terminate(ObjectNode pod) {
-    site.cluster().event(pod, "Normal", "Killing", "Stopping container " + main.getFirst().name());
+    if (Json.number(pod, 0, "metadata", "deletionGracePeriodSeconds") > 0) {
+      site.cluster()
+          .event(pod, "Normal", "Killing", "Stopping container " + main.getFirst().name());
+    }
     stopAll(
         Duration.ofSeconds(
             Json.number(pod, DEFAULT_GRACE_SECONDS, "metadata", "deletionGracePeriodSeconds")));
-    publish(pod);
+    publish(true);
     site.volumes().remove(uid);
-    if (Json.items(pod, "metadata", "finalizers").isEmpty()) {
-      site.cluster().remove("pods", namespace, name, uid);
-    } else {
+    site.cluster().remove("pods", namespace, name, uid);
+    if (!Json.items(pod, "metadata", "finalizers").isEmpty()) {
       await(IDLE_LOOK);
     }
   }
 
   /// Starts the containers that are due. Returns the delay until the next sync.
   private Duration step(ObjectNode pod) {
+    if (PodJson.isOver(pod)) {
+      site.volumes().remove(uid);
+      return IDLE_LOOK;
+    }
     init.forEach(ContainerRun::look);
     main.forEach(ContainerRun::look);
-    Duration wait = IDLE_LOOK;
-    if (!PodStatus.isOver(pod)) {
-      String policy = Json.text(pod, "spec", "restartPolicy");
-      refreshVolumes(pod);
-      wait = stepInit(pod, policy);
-      if (initDone()) {
-        for (ContainerRun run : main) {
-          wait = shorter(wait, maybeStart(run, pod, policy));
-        }
+    String policy = Json.text(pod, "spec", "restartPolicy");
+    refreshVolumes(pod);
+    Duration wait = stepInit(pod, policy);
+    if (initDone()) {
+      for (ContainerRun run : main) {
+        wait = shorter(wait, maybeStart(run, pod, policy));
       }
     }
-    publish(pod);
+    publish(false);
     return wait;
   }
 
@@ -233,7 +237,7 @@ final class PodWorker {
     refreshedAt = System.nanoTime();
     try {
       site.volumes().refresh(new ContainerCommand.Place(pod, address, Map.of(), site.cluster()));
-    } catch (ContainerCommand.Missing _) {
+    } catch (Volumes.Unmountable _) {
       // Keep the files of a deleted Secret or ConfigMap.
     }
   }
@@ -302,6 +306,9 @@ final class PodWorker {
       run.start(launch(run, found.get(), place), place);
       site.cluster().event(pod, "Normal", "Started", "Started container " + run.name());
       return IDLE_LOOK;
+    } catch (Volumes.Unmountable e) {
+      run.waitFor("ContainerCreating", "");
+      warn("FailedMount", String.valueOf(e.getMessage()));
     } catch (ContainerCommand.Missing e) {
       refuse(run, "CreateContainerConfigError", e.getMessage());
     } catch (IOException e) {
@@ -346,6 +353,7 @@ final class PodWorker {
         uid + "-" + run.name(),
         line,
         mounted ? site.hosts().path() : null,
+        Volumes.readOnly(run.spec(), place),
         site.stateFolder().resolve("pods").resolve(uid),
         log(namespace, name, uid, run.name(), run.nextRestartCount()));
   }
@@ -363,15 +371,15 @@ final class PodWorker {
     return site.stateFolder().resolve(logFile(namespace, pod, uid, container, restart));
   }
 
-  private void publish(ObjectNode pod) {
-    var runs = new PodStatus.Runs(init, main, initDone());
+  private void publish(boolean stopped) {
+    var runs = new PodStatus.Runs(init, main, initDone(), stopped);
     site.cluster()
         .update(
             "pods",
             namespace,
-            Json.text(pod, "metadata", "name"),
+            name,
             now ->
-                Json.text(now, "metadata", "uid").equals(uid)
+                Json.text(now, "metadata", "uid").equals(uid) && !PodJson.isOver(now)
                     ? PodStatus.withStatus(now, runs, address)
                     : now);
   }

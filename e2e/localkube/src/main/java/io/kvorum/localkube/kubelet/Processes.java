@@ -56,7 +56,14 @@ public final class Processes implements AutoCloseable {
   ///
   /// @param name the name of its file in `pids/`
   /// @param hosts a file to mount over `/etc/hosts`, or null
-  record Start(String name, ContainerCommand line, @Nullable Path hosts, Path folder, Path log) {}
+  /// @param readOnly the directories that it cannot write to
+  record Start(
+      String name,
+      ContainerCommand line,
+      @Nullable Path hosts,
+      List<Path> readOnly,
+      Path folder,
+      Path log) {}
 
   /// Starts it; standard output and error are appended to the log.
   Process start(Start start) throws IOException {
@@ -88,17 +95,24 @@ public final class Processes implements AutoCloseable {
 
   private List<String> wrapped(Start start) throws IOException {
     var command = new ArrayList<String>();
-    List<String> dieWithParent = List.of("setpriv", "--pdeathsig", "KILL", "setsid");
-    if (start.hosts() == null || !mayMount()) {
-      command.addAll(dieWithParent);
-    } else {
-      command.addAll(List.of("unshare", unsharing, "sh", "-c"));
-      command.add("mount --bind \"$0\" /etc/hosts && exec \"$@\"");
-      command.add(start.hosts().toString());
-      command.addAll(dieWithParent);
+    if ((start.hosts() != null || !start.readOnly().isEmpty()) && mayMount()) {
+      command.addAll(List.of("unshare", unsharing));
+      if (start.hosts() != null) {
+        command.addAll(shellStep("mount --bind \"$0\" /etc/hosts", start.hosts()));
+      }
+      for (Path folder : start.readOnly()) {
+        command.addAll(
+            shellStep("mount --bind \"$0\" \"$0\" && mount -o remount,bind,ro \"$0\"", folder));
+      }
     }
+    command.addAll(List.of("setpriv", "--pdeathsig", "KILL", "setsid"));
     command.addAll(start.line().arguments());
     return command;
+  }
+
+  /// Runs a script with the path as `$0`, and then the rest of the command line.
+  private static List<String> shellStep(String script, Path path) {
+    return List.of("sh", "-c", script + " && exec \"$@\"", path.toString());
   }
 
   /// Whether mount namespaces are available. They are not in containers, or if the root directory
@@ -110,18 +124,23 @@ public final class Processes implements AutoCloseable {
       if (!mayMount) {
         LOG.warn(
             "mount namespaces are not available: programs other than Kvorum's cannot resolve the"
-                + " names of Pods and Services");
+                + " names of Pods and Services, and read-only volumes are writable");
       }
     }
     return mayMount;
   }
 
-  /// Deletes the PID file of a process that has exited.
-  void ended(String name) {
+  /// Cleans up after a process that has exited. Its children die with it, as in a container.
+  void ended(String name, Process process) {
     try {
+      new ProcessBuilder("sh", "-c", "kill -KILL -" + process.pid())
+          .redirectError(ProcessBuilder.Redirect.DISCARD)
+          .start()
+          .onExit()
+          .join();
       Files.deleteIfExists(pids.resolve(name));
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot remove " + pids.resolve(name), e);
+      throw new UncheckedIOException("cannot clean up after the process " + name, e);
     }
   }
 

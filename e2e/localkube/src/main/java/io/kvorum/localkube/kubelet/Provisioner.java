@@ -3,6 +3,7 @@ package io.kvorum.localkube.kubelet;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.json.PodJson;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
@@ -14,6 +15,7 @@ import java.util.function.UnaryOperator;
 final class Provisioner {
 
   private static final String PROTECTION = "kubernetes.io/pvc-protection";
+  private static final String SELECTED_NODE = "volume.kubernetes.io/selected-node";
   private static final String CLASS = "local";
 
   private final KubeletApi cluster;
@@ -44,7 +46,7 @@ final class Provisioner {
         protect(claim);
         maybeGrow(claim, volumeObjects);
       } else if (!Json.text(claim, "status", "phase").equals("Lost")) {
-        maybeBind(claim, pods);
+        maybeBind(claim);
       }
     }
     for (ObjectNode volume : volumeObjects) {
@@ -52,22 +54,46 @@ final class Provisioner {
     }
   }
 
-  private static boolean uses(ObjectNode pod, ObjectNode claim) {
-    String name = Json.text(claim, "metadata", "name");
-    return Json.text(pod, "metadata", "namespace").equals(Json.text(claim, "metadata", "namespace"))
-        && Json.items(pod, "spec", "volumes").stream()
-            .anyMatch(each -> Json.text(each, "persistentVolumeClaim", "claimName").equals(name));
+  private void maybeBind(ObjectNode claim) {
+    String node = Json.text(claim, "metadata", "annotations", SELECTED_NODE);
+    if (isImmediate(claim)) {
+      bind(claim, "");
+    } else if (!node.isEmpty()) {
+      bind(claim, node);
+    }
   }
 
-  private void maybeBind(ObjectNode claim, List<ObjectNode> pods) {
-    if (ofClass(claim, "volumeBindingMode").equals("Immediate")) {
-      bind(claim, "");
-      return;
+  private boolean isImmediate(ObjectNode claim) {
+    return ofClass(claim, "volumeBindingMode").equals("Immediate");
+  }
+
+  /// Asks for the volume of an unbound claim on the node that the scheduler chose for its Pod.
+  void selectNode(ObjectNode claim, String node) {
+    if (Json.text(claim, "spec", "volumeName").isEmpty() && !isImmediate(claim)) {
+      updateClaim(
+          claim,
+          next -> {
+            Json.with(next, "metadata", "annotations").put(SELECTED_NODE, node);
+            return next;
+          });
     }
-    pods.stream()
-        .filter(pod -> uses(pod, claim) && !Json.text(pod, "spec", "nodeName").isEmpty())
+  }
+
+  /// The node that a claim's volume is on or will be on, "" for any.
+  static String nodeOfClaim(ObjectNode claim, List<ObjectNode> volumes) {
+    String name = Json.text(claim, "spec", "volumeName");
+    if (name.isEmpty()) {
+      return Json.text(claim, "metadata", "annotations", SELECTED_NODE);
+    }
+    return volumes.stream()
+        .filter(volume -> Json.text(volume, "metadata", "name").equals(name))
+        .map(Provisioner::nodeOf)
         .findFirst()
-        .ifPresent(pod -> bind(claim, Json.text(pod, "spec", "nodeName")));
+        .orElse("");
+  }
+
+  private static List<String> accessModes(ObjectNode claim) {
+    return Json.texts(claim, "spec", "accessModes");
   }
 
   private static String className(ObjectNode claim) {
@@ -92,7 +118,7 @@ final class Provisioner {
           Json.with(next, "spec").put("volumeName", name);
           ObjectNode status = Json.with(next, "status");
           status.put("phase", "Bound");
-          status.putArray("accessModes").add("ReadWriteOnce");
+          status.set("accessModes", Json.strings(accessModes(claim)));
           JsonNode size = Json.at(next, "spec", "resources", "requests", "storage");
           if (size != null) {
             Json.with(status, "capacity").set("storage", size);
@@ -137,7 +163,7 @@ final class Provisioner {
     ObjectNode spec = volume.putObject("spec");
     JsonNode size = Json.at(claim, "spec", "resources", "requests", "storage");
     Json.with(spec, "capacity").put("storage", size == null ? "1Gi" : size.asText());
-    spec.putArray("accessModes").add("ReadWriteOnce");
+    spec.set("accessModes", Json.strings(accessModes(claim)));
     String policy = ofClass(claim, "reclaimPolicy");
     spec.put("persistentVolumeReclaimPolicy", policy.isEmpty() ? "Delete" : policy);
     spec.put("storageClassName", className(claim));
@@ -170,14 +196,17 @@ final class Provisioner {
     }
   }
 
-  /// Unscheduled Pods do not block the deletion of a claim.
+  /// A scheduled Pod protects its claims for as long as it exists, even when it has finished. Only
+  /// the claim of an ephemeral volume is free earlier, because the Pod's deletion may wait for it.
+  private static boolean protects(ObjectNode pod, ObjectNode claim) {
+    boolean shutDown = Json.number(pod, -1, "metadata", "deletionGracePeriodSeconds") == 0;
+    return !Json.text(pod, "spec", "nodeName").isEmpty()
+        && PodJson.volumesOf(pod, claim).stream()
+            .anyMatch(volume -> !(shutDown && volume.has("ephemeral")));
+  }
+
   private void maybeRelease(ObjectNode claim, List<ObjectNode> pods) {
-    boolean used =
-        pods.stream()
-            .anyMatch(pod ->
-                uses(pod, claim)
-                    && !PodStatus.isOver(pod)
-                    && !Json.text(pod, "spec", "nodeName").isEmpty());
+    boolean used = pods.stream().anyMatch(pod -> protects(pod, claim));
     List<String> finalizers = Json.texts(claim, "metadata", "finalizers");
     if (used) {
       return;

@@ -38,6 +38,7 @@ final class Columns {
       case "persistentvolumes" -> volumes();
       case "deployments.apps" -> deployments();
       case "replicasets.apps" -> replicaSets();
+      case "jobs.batch" -> JobColumns.all();
       case "events" -> events("involvedObject", "message");
       case "events.events.k8s.io" -> events("regarding", "note");
       case "namespaces" ->
@@ -231,13 +232,13 @@ final class Columns {
         selector());
   }
 
-  private static Column containers(String name, String field) {
+  static Column containers(String name, String field) {
     return Column.of(
             name, o -> join(Json.items(o, "spec", "template", "spec", "containers"), field))
         .wide();
   }
 
-  private static Column selector() {
+  static Column selector() {
     return Column.of("Selector", o -> orNone(Selector.format(o.path("spec").path("selector"))))
         .wide();
   }
