@@ -32,5 +32,12 @@
       <classifier>fakes</classifier>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.kvorum</groupId>
+      <artifactId>node-core</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -124,7 +124,9 @@ public final class FakeMemberMain {
           false,
           0,
           1,
-          1);
+          1,
+          0,
+          0);
     }
 
     @Override

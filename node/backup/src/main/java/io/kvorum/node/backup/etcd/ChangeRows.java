@@ -21,7 +21,7 @@ final class ChangeRows implements BoltRows {
 
   /// The changes from a revision on.
   ChangeRows(ReadView view, long firstRevision) {
-    this(view.changes(firstRevision), Math.max(1, firstRevision - 1), view.revision());
+    this(view.archive().changes(firstRevision), Math.max(1, firstRevision - 1), view.revision());
   }
 
   private ChangeRows(ChangeWalk walk, long last, long current) {

@@ -40,7 +40,7 @@ public record IncrementRows(ReadView view, long firstRevision, long maxBytes) {
     return last;
   }
 
-  private static BackupRow row(String bucket, BoltRows rows) {
+  static BackupRow row(String bucket, BoltRows rows) {
     var key = new byte[rows.keyBytes()];
     var value = new byte[rows.valueBytes()];
     rows.writeKey(key, 0);

@@ -66,6 +66,9 @@ public enum ApiError {
   TOO_MANY_LEASES(
       Status.Code.RESOURCE_EXHAUSTED,
       "kvorum: too many leases for this member's memory, revoke some or raise its memory limit"),
+  TOO_MANY_HOLDS(
+      Status.Code.RESOURCE_EXHAUSTED,
+      "kvorum: too many archives hold this cluster's history; release one with ctl backup release"),
   /// The response alone exceeds the memory budget for all responses.
   ANSWER_TOO_LARGE(
       Status.Code.RESOURCE_EXHAUSTED,

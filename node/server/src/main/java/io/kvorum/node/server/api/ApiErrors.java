@@ -20,6 +20,7 @@ public final class ApiErrors {
       case Outcome.LeaseNotFound _ -> ApiError.LEASE_NOT_FOUND;
       case Outcome.LeaseExists _ -> ApiError.LEASE_EXISTS;
       case Outcome.LeaseTtlTooLarge _ -> ApiError.LEASE_TTL_TOO_LARGE;
+      case Outcome.TooManyHolds _ -> ApiError.TOO_MANY_HOLDS;
       case Outcome.NoSpace _ -> ApiError.NO_SPACE;
       case Outcome.Corrupt _ -> ApiError.CORRUPT;
       case Outcome.EmptyKey _ -> ApiError.KEY_NOT_PROVIDED;

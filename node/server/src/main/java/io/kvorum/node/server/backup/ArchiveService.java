@@ -3,6 +3,8 @@ package io.kvorum.node.server.backup;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.kvorum.node.core.kv.model.ArchiveCommand;
+import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.replica.Answer;
@@ -10,18 +12,29 @@ import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.archive.ChangesRequest;
 import io.kvorum.node.proto.archive.ChangesResponse;
+import io.kvorum.node.proto.archive.HoldRequest;
+import io.kvorum.node.proto.archive.HoldResponse;
+import io.kvorum.node.proto.archive.HoldsRequest;
+import io.kvorum.node.proto.archive.HoldsResponse;
+import io.kvorum.node.server.api.Admission;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.api.ResponseHeaders;
 import io.kvorum.node.server.api.UnaryCall;
 import java.util.concurrent.Semaphore;
 
 /// The Archive service: what incremental backups need from a member.
 public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
+  /// Enough for the URI of a bucket with a long prefix.
+  private static final int MAX_NAME_BYTES = 2_048;
+
   private final Backend backend;
+  private final Admission admission;
   private final Semaphore free = new Semaphore(BackupCall.MAX_STREAMS);
 
-  public ArchiveService(Backend backend) {
+  public ArchiveService(Backend backend, Admission admission) {
     this.backend = backend;
+    this.admission = admission;
   }
 
   @Override
@@ -44,7 +57,7 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
   private void send(ChangesRequest request, UnaryCall<?> call, BackupCall<ChangesResponse> paced) {
     ReadView view = backend.retainView();
     long unixMillis = System.currentTimeMillis();
-    Outcome.Failure refusal = view.refusalOfChanges(request.getFirstRevision());
+    Outcome.Failure refusal = view.archive().refusal(request.getFirstRevision());
     if (refusal != null) {
       view.close();
       call.fail(ApiErrors.of(refusal));
@@ -52,6 +65,46 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
     }
     var writer = new ChangesWriter(paced, call.header(view.revision()));
     paced.start(free, view, () -> writer.write(view, request, unixMillis));
+  }
+
+  @Override
+  public void hold(HoldRequest request, StreamObserver<HoldResponse> client) {
+    long first = request.getFirstRevision();
+    if (request.getArchive().isEmpty() || request.getArchiveBytes().size() > MAX_NAME_BYTES) {
+      refuse(client, "the archive's name must have 1 to %d bytes".formatted(MAX_NAME_BYTES));
+    } else if (first < 0 || (first > 0 && request.getMaxBytes() < 1)) {
+      refuse(client, "a hold needs a first_revision and max_bytes of at least 1");
+    } else {
+      admission.propose(
+          first == 0
+              ? new ArchiveCommand.ReleaseHold(request.getArchive(), Long.MAX_VALUE)
+              : new ArchiveCommand.PlaceHold(
+                  new Hold(request.getArchive(), first, request.getMaxBytes())),
+          new UnaryCall<>(backend, client) {
+            @Override
+            protected void succeeded(Answer answer) {
+              respond(HoldResponse.newBuilder().setHeader(header(backend.revision())).build());
+            }
+          });
+    }
+  }
+
+  /// Answered without a quorum. It leaves out a hold that this member has broken.
+  @Override
+  public void holds(HoldsRequest request, StreamObserver<HoldsResponse> client) {
+    var response = HoldsResponse.newBuilder();
+    try (ReadView view = backend.retainView()) {
+      response.setHeader(ResponseHeaders.of(backend, view.revision()));
+      for (Hold hold : view.archive().intactHolds()) {
+        response.addHolds(
+            HoldRequest.newBuilder()
+                .setArchive(hold.archive())
+                .setFirstRevision(hold.firstRevision())
+                .setMaxBytes(hold.maxBytes()));
+      }
+    }
+    client.onNext(response.build());
+    client.onCompleted();
   }
 
   private static void refuse(StreamObserver<?> client, String reason) {

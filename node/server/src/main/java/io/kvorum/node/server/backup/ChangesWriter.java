@@ -1,11 +1,13 @@
 package io.kvorum.node.server.backup;
 
 import io.kvorum.node.backup.etcd.IncrementRows;
+import io.kvorum.node.core.kv.model.TimeNote;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.archive.BackupRow;
 import io.kvorum.node.proto.archive.ChangesEnd;
 import io.kvorum.node.proto.archive.ChangesRequest;
 import io.kvorum.node.proto.archive.ChangesResponse;
+import io.kvorum.node.proto.archive.ClockNote;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 
 /// Writes the answer to one `Changes` call, in messages of bounded size.
@@ -24,7 +26,8 @@ final class ChangesWriter {
   /// @param unixMillis the time after the view was taken
   void write(ReadView view, ChangesRequest request, long unixMillis) {
     long first = request.getFirstRevision();
-    long last = new IncrementRows(view, first, request.getMaxBytes()).writeTo(this::add);
+    long last = new IncrementRows(view, first, request.getMaxBytes()).writeTo(this::addRow);
+    view.archive().forEachNote(first - 1, last, this::addNote);
     waiting.setEnd(
         ChangesEnd.newBuilder()
             .setLastRevision(last)
@@ -33,9 +36,19 @@ final class ChangesWriter {
     call.send(waiting.build());
   }
 
-  private void add(BackupRow row) {
+  private void addRow(BackupRow row) {
     makeRoom(row.getSerializedSize());
     waiting.addRows(row);
+  }
+
+  private void addNote(TimeNote note) {
+    ClockNote sent =
+        ClockNote.newBuilder()
+            .setRevision(note.revision())
+            .setUnixMillis(note.unixMillis())
+            .build();
+    makeRoom(sent.getSerializedSize());
+    waiting.addClock(sent);
   }
 
   /// Sends what waits if more would not fit. A large row thus travels alone.

@@ -266,7 +266,9 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
           draining,
           view.keys(),
           view.accounts().revision(),
-          view.featureLevel());
+          view.featureLevel(),
+          view.archive().unarchivedRevisions(),
+          view.archive().heldBytes());
     }
   }
 

@@ -31,6 +31,7 @@ import io.kvorum.node.server.api.ClusterService;
 import io.kvorum.node.server.api.KvService;
 import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.server.api.PreconditionInterceptor;
+import io.kvorum.node.server.archive.ArchiveDriver;
 import io.kvorum.node.server.auth.Authentication;
 import io.kvorum.node.server.auth.OpenPeerPortWarning;
 import io.kvorum.node.server.backup.ArchiveService;
@@ -251,7 +252,7 @@ final class MemberParts {
             failed);
     compaction =
         new CompactionStage(
-            () -> new Compaction(stateHolder.current().store()),
+            this::newCompaction,
             stateHolder::retireReplaced,
             stateHolder::requestFlush,
             apply,
@@ -273,6 +274,13 @@ final class MemberParts {
       stateHolder.close();
       throw failure;
     }
+  }
+
+  private Compaction newCompaction() {
+    return new Compaction(
+        stateHolder.current().store(),
+        config.folders().state().toFile()::getUsableSpace,
+        hold -> ArchiveDriver.reportBroken(hold, backend.counters()));
   }
 
   private List<StateObserver> observers() {
@@ -379,7 +387,7 @@ final class MemberParts {
                         new Defragmentation(
                             () -> stateHolder.current().store().defragment(), backend.counters())),
                     new VersionTrailer(Version.product(), backend::featureLevel)),
-            new ArchiveService(backend),
+            new ArchiveService(backend, admission),
             authentication.service(admission),
             new HealthStatusManager().getHealthService());
     return Stream.concat(own, concurrency.services().stream())

@@ -6,6 +6,7 @@ import io.kvorum.node.core.raft.RoleName;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.core.replica.ReplicaEvents;
+import io.kvorum.node.server.archive.ArchiveDriver;
 import io.kvorum.node.server.config.MemberConfig;
 import io.kvorum.node.server.config.MemberConfig.Founding;
 import io.kvorum.node.server.config.MemberConfig.NamedMember;
@@ -150,6 +151,7 @@ public final class RunningMember implements Member {
     int tickMillis = config.timing().tickMillis();
     var _ = loop.scheduleWithFixedDelay(watch::look, tickMillis, tickMillis, TimeUnit.MILLISECONDS);
     AutoCompactor.start(config.limits().retention(), parts.backend, loop);
+    new ArchiveDriver(parts.backend, parts.network.leaderClient()).start(loop);
     parts.comparison.start();
     if (config.founding() instanceof Founding.Resume && !parts.comparison.runsBeforeServing()) {
       var _ = loop.schedule(this::openFront, OPEN_WITHOUT_QUORUM_MILLIS, TimeUnit.MILLISECONDS);

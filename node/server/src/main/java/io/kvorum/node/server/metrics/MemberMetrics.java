@@ -242,6 +242,11 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         "Index of the last committed entry.",
         Summary::committedIndex);
     statusGauge("kvorum_raft_applied_index", "Last entry applied.", Summary::appliedIndex);
+    statusGauge(
+        "kvorum_unarchived_revisions",
+        "Revisions that the oldest hold of an archive waits for.",
+        Summary::unarchivedRevisions);
+    statusGauge("kvorum_held_bytes", "Compacted history kept for archives.", Summary::heldBytes);
   }
 
   private void registerTotals() {
@@ -260,6 +265,7 @@ public final class MemberMetrics implements MetricsText, HealthCounts {
         "Linearizable reads that waited more than 500 ms for the read index.",
         c -> c.readsSlow);
     total("etcd_server_read_indexes_failed_total", "Reads that failed.", c -> c.readsFailed);
+    total("kvorum_holds_broken_total", "Holds that kept too much.", c -> c.holdsBroken);
     registerDurations();
     total("etcd_debugging_server_lease_expired_total", "Leases expired.", c -> c.leasesExpired);
     total("etcd_debugging_lease_granted_total", "Leases granted.", c -> c.leasesGranted);

@@ -9,15 +9,18 @@ import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
+import io.kvorum.node.proto.peer.ClockReading;
 import io.kvorum.node.proto.peer.HashStateRequest;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.proto.peer.PromoteRequest;
+import io.kvorum.node.proto.peer.ReadClockRequest;
 import io.kvorum.node.proto.peer.RenewLeaseRequest;
 import io.kvorum.node.proto.peer.TimeToLiveReply;
 import io.kvorum.node.proto.peer.TimeToLiveRequest;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.CallFailedException;
 import io.kvorum.node.server.api.PromotionCalls;
+import io.kvorum.node.server.archive.PeerClocks;
 import io.kvorum.node.server.comparison.PeerHashes;
 import io.kvorum.node.server.lease.LeaderCalls;
 import io.kvorum.node.server.stage.RaftStage;
@@ -33,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Makes unary calls to other members, mostly to the leader on behalf of clients. They do not share
 /// connections with Raft messages.
-public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHashes {
+public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHashes, PeerClocks {
   /// Enough for a very large state on a slow disk.
   private static final long HASH_MINUTES = 30;
 
@@ -107,6 +110,14 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
                 reply.getHashedRevision(),
                 reply.getCompactRevision(),
                 reply.getHash()));
+  }
+
+  @Override
+  public CompletableFuture<Long> unixMillisOf(MemberId member) {
+    return call(
+        member.value(),
+        stub -> stub.readClock(ReadClockRequest.getDefaultInstance()),
+        ClockReading::getUnixMillis);
   }
 
   /// Cancels calls to any former leader, which may hang. Otherwise a lease that is renewed through

@@ -11,6 +11,7 @@ import io.kvorum.node.core.replica.MembershipRequest;
 import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.core.replica.RequestIds;
+import io.kvorum.node.proto.peer.ClockReading;
 import io.kvorum.node.proto.peer.ClusterDescription;
 import io.kvorum.node.proto.peer.DescribeRequest;
 import io.kvorum.node.proto.peer.HashStateRequest;
@@ -18,6 +19,7 @@ import io.kvorum.node.proto.peer.Letter;
 import io.kvorum.node.proto.peer.Parcel;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.proto.peer.PromoteRequest;
+import io.kvorum.node.proto.peer.ReadClockRequest;
 import io.kvorum.node.proto.peer.RenewLeaseReply;
 import io.kvorum.node.proto.peer.RenewLeaseRequest;
 import io.kvorum.node.proto.peer.StateHash;
@@ -248,6 +250,12 @@ final class PeerService extends PeerGrpc.PeerImplBase {
                 .setHashedRevision(hashed.hashedRevision())
                 .setCompactRevision(hashed.compactRevision())
                 .build());
+  }
+
+  @Override
+  public void readClock(ReadClockRequest request, StreamObserver<ClockReading> client) {
+    client.onNext(ClockReading.newBuilder().setUnixMillis(System.currentTimeMillis()).build());
+    client.onCompleted();
   }
 
   // ---- Snapshots

@@ -68,7 +68,7 @@ public final class CompactionStage implements StateObserver {
   @Override
   public void applied(Applied applied) {
     for (Outcome outcome : applied.outcomes()) {
-      if (outcome instanceof Outcome.Compacted) {
+      if (outcome instanceof Outcome.Compacted || outcome instanceof Outcome.HoldsChanged) {
         thread.wake();
         return;
       }

@@ -43,7 +43,9 @@ public interface LocalStatus {
       boolean draining,
       long keys,
       long authRevision,
-      int featureLevel) {
+      int featureLevel,
+      long unarchivedRevisions,
+      long heldBytes) {
     public boolean leader() {
       return leaderId == memberId;
     }

@@ -18,6 +18,7 @@ public final class MemberCounters {
   public final LongAdder leasesGranted = new LongAdder();
   public final LongAdder leasesRevoked = new LongAdder();
   public final LongAdder leasesRenewed = new LongAdder();
+  public final LongAdder holdsBroken = new LongAdder();
   public final LongAdder puts = new LongAdder();
   public final LongAdder putBytes = new LongAdder();
   public final LongAdder deletes = new LongAdder();

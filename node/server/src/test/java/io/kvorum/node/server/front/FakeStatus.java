@@ -38,7 +38,9 @@ final class FakeStatus implements LocalStatus {
         false,
         5,
         6,
-        1);
+        1,
+        0,
+        0);
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.kvorum.node.core.kv.auth.AccountChanges;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.ArchiveCommand;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Bytes;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class CommandApplier {
 
   private final Workspace workspace;
+  private final ArchiveChanges archive;
   private final ResponseBudget room = this::maybeReserveQuota;
   private final TreeSet<Alarm> alarms;
   private AppliedState state;
@@ -48,6 +50,7 @@ final class CommandApplier {
       Accounts accounts,
       long answerBytes) {
     this.workspace = workspace;
+    this.archive = new ArchiveChanges(workspace);
     this.state = state;
     this.accounts = accounts;
     this.answerBytes = answerBytes;
@@ -215,6 +218,7 @@ final class CommandApplier {
           change(List.of(new RecordChange(RecordNames.CLUSTER_VERSION, Bytes.utf8(version))));
       case Command.FeatureLevel(int level) -> raiseFeatureLevel(level);
       case Command.ChangeRecords(List<RecordChange> changes) -> change(changes);
+      case ArchiveCommand change -> archive.apply(change, state);
       case AuthCommand auth -> changeAccounts(auth, entry.index());
       case V2Command v2 -> change(v2, entry);
       case Command.OnBehalf _ -> throw Invariant.unreachable("the identity was taken off");
@@ -268,6 +272,7 @@ final class CommandApplier {
               Command.FeatureLevel _,
               Command.ChangeRecords _,
               Command.OnBehalf _,
+              ArchiveCommand _,
               AuthCommand _ ->
               false;
           case V2Command _ -> true;

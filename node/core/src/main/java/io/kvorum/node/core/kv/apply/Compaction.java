@@ -1,6 +1,7 @@
 package io.kvorum.node.core.kv.apply;
 
 import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.CompactionProgress;
 import io.kvorum.node.core.kv.store.HistoryRow;
@@ -9,6 +10,9 @@ import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /// Deletes the versions that the compact revision has made invisible, in bounded steps alongside
 /// `apply`. Not thread-safe. Its progress is stored and survives a restart.
@@ -20,12 +24,28 @@ import java.util.Arrays;
 ///
 /// Older versions of a key are never removed later than newer ones, so an older version never
 /// becomes visible again.
+///
+/// Versions that a hold covers are set aside instead of dropped, see [HoldStep].
 public final class Compaction {
 
+  /// A step ends when it has set this much aside for holds.
+  private static final int MAX_STEP_BYTES = 4 << 20;
+
   private final KvStore store;
+  private final LongSupplier freeBytes;
+  private final Consumer<Hold> onBroken;
 
   public Compaction(KvStore store) {
+    this(store, () -> Long.MAX_VALUE, _ -> {});
+  }
+
+  /// Creates a compaction that also breaks a hold that keeps more than the disk has free.
+  ///
+  /// @param onBroken told of each hold that this member gives up
+  public Compaction(KvStore store, LongSupplier freeBytes, Consumer<Hold> onBroken) {
     this.store = store;
+    this.freeBytes = freeBytes;
+    this.onBroken = onBroken;
   }
 
   /// The compact revision up to which deletion is complete. A physical compaction waits for it.
@@ -44,18 +64,28 @@ public final class Compaction {
   public boolean step(int maxChanges) {
     try (KvStore.Snapshot snapshot = store.snapshot()) {
       long compactRevision = AppliedState.read(snapshot).compactRevision();
-      CompactionProgress removal = CompactionProgress.read(snapshot);
-      if (!removal.isInProgress()) {
-        if (compactRevision <= removal.finished()) {
-          return false;
-        }
+      CompactionProgress stored = CompactionProgress.read(snapshot);
+      CompactionProgress removal = stored;
+      if (!removal.isInProgress() && compactRevision > removal.finished()) {
         removal = removal.towards(compactRevision);
       }
       KvStore.Batch batch = store.newBatch();
-      CompactionProgress next = new Step(snapshot, batch, removal).run(maxChanges);
-      next.write(batch);
-      store.write(batch);
-      return next.isInProgress() || compactRevision > next.finished();
+      var held = new HoldStep(snapshot, batch, removal.target(), freeBytes);
+      boolean isTrimming = held.trim(maxChanges);
+      List<Hold> broken = !isTrimming && held.isOverBound() ? held.breakOldest() : List.of();
+      boolean isBusyWithHolds = isTrimming || !broken.isEmpty();
+      if (!isBusyWithHolds && removal.isInProgress()) {
+        removal = new Step(snapshot, batch, removal, held).run(maxChanges);
+      }
+      if (held.maybeWriteProgress() || !removal.equals(stored)) {
+        removal.write(batch);
+        store.write(batch);
+      }
+      broken.forEach(onBroken);
+      return isBusyWithHolds
+          || held.hasChangedBytes()
+          || held.isOverBound()
+          || compactRevision > removal.finished();
     }
   }
 
@@ -65,12 +95,15 @@ public final class Compaction {
     private final KvStore.Snapshot snapshot;
     private final KvStore.Batch batch;
     private final CompactionProgress removal;
+    private final HoldStep held;
     private long bytes;
 
-    Step(KvStore.Snapshot snapshot, KvStore.Batch batch, CompactionProgress removal) {
+    Step(
+        KvStore.Snapshot snapshot, KvStore.Batch batch, CompactionProgress removal, HoldStep held) {
       this.snapshot = snapshot;
       this.batch = batch;
       this.removal = removal;
+      this.held = held;
     }
 
     CompactionProgress run(int maxChanges) {
@@ -80,7 +113,7 @@ public final class Compaction {
           KvStore.Cursor rows = snapshot.cursor(Space.VERSIONS, Rows.NOTHING, null)) {
         for (int looked = 0; history.next(); looked++) {
           HistoryRow change = Rows.history(history.key(), history.value());
-          if (looked == maxChanges) {
+          if (looked == maxChanges || held.isOverBound() || batch.sizeBytes() > MAX_STEP_BYTES) {
             return removal.at(change.main(), change.sub(), bytes);
           }
           remove(change, rows);
@@ -99,6 +132,7 @@ public final class Compaction {
         removeReplaced(change, rows);
       }
       if (change.kind() == HistoryRow.Kind.DELETE && change.main() < removal.target()) {
+        held.maybeKeep(change.key(), change.main(), change.sub(), Rows.NOTHING);
         remove(change.key(), change.main(), change.sub(), 0);
       }
     }
@@ -116,6 +150,7 @@ public final class Compaction {
         byte[] row = rows.value();
         if (!Rows.isTombstone(row)) {
           StoredVersion older = Rows.version(row, Rows.versionMain(key), Rows.versionSub(key));
+          held.maybeKeep(change.key(), older.mod(), older.sub(), row);
           remove(change.key(), older.mod(), older.sub(), older.value().length());
         }
       }

@@ -364,6 +364,11 @@ final class Workspace implements Keyspace {
     return v2;
   }
 
+  /// The store, without the changes that are not committed yet.
+  KvStore.Reader stored() {
+    return store.latest();
+  }
+
   /// The store's batch, for changes that are not read again before the commit.
   KvStore.Batch batch() {
     return batch;

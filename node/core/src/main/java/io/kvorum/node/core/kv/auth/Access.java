@@ -1,6 +1,7 @@
 package io.kvorum.node.core.kv.auth;
 
 import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.ArchiveCommand;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Bytes;
@@ -148,7 +149,7 @@ public final class Access {
           Command.ChangeRecords _ ->
           null;
       case AuthCommand.Authenticate _ -> null;
-      case AuthCommand _, V2Command _ -> root();
+      case ArchiveCommand _, AuthCommand _, V2Command _ -> root();
       case Command.OnBehalf(_, Command inner) -> command(inner, attached);
     };
   }

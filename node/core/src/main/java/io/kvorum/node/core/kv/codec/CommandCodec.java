@@ -2,12 +2,15 @@ package io.kvorum.node.core.kv.codec;
 
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.ArchiveCommand;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.model.RecordNames;
+import io.kvorum.node.core.kv.model.TimeNote;
 import io.kvorum.node.core.kv.model.V2Command;
 import java.util.List;
 import java.util.Optional;
@@ -28,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class CommandCodec {
 
   /// The newest format that can be read.
-  public static final int FORMAT_VERSION = 4;
+  public static final int FORMAT_VERSION = 5;
 
   /// The format of records and of the commands of the first release.
   private static final int FIRST_FORMAT = 1;
@@ -42,6 +45,9 @@ public final class CommandCodec {
 
   /// The format of CORRUPT_MEMBER alarms.
   public static final int CORRUPT_MEMBER_FEATURE_LEVEL = 4;
+
+  /// The format of the revision clock and of holds.
+  public static final int ARCHIVE_FEATURE_LEVEL = 5;
 
   private static final int REQUEST_ID_AT = 1;
   private static final int KIND_AT = 9;
@@ -83,7 +89,10 @@ public final class CommandCodec {
     V2_COMPARE_AND_SWAP,
     V2_DELETE,
     V2_COMPARE_AND_DELETE,
-    V2_EXPIRE
+    V2_EXPIRE,
+    NOTE_TIME,
+    PLACE_HOLD,
+    RELEASE_HOLD
   }
 
   private static final Kind[] KINDS = Kind.values();
@@ -118,6 +127,7 @@ public final class CommandCodec {
 
   private static int format(Command command) {
     return switch (command) {
+      case ArchiveCommand _ -> ARCHIVE_FEATURE_LEVEL;
       case V2Command _ -> V2_FEATURE_LEVEL;
       case Command.OnBehalf(_, Command inner) -> Math.max(AUTH_FEATURE_LEVEL, format(inner));
       case AuthCommand _ -> AUTH_FEATURE_LEVEL;
@@ -167,6 +177,12 @@ public final class CommandCodec {
           write(
               writer.constant(Kind.ON_BEHALF).text(identity.user()).i64(identity.authRevision()),
               inner);
+      case ArchiveCommand.NoteTime(TimeNote(long revision, long unixMillis)) ->
+          writer.constant(Kind.NOTE_TIME).i64(revision).i64(unixMillis);
+      case ArchiveCommand.PlaceHold(Hold(String archive, long firstRevision, long maxBytes)) ->
+          writer.constant(Kind.PLACE_HOLD).text(archive).i64(firstRevision).i64(maxBytes);
+      case ArchiveCommand.ReleaseHold(String archive, long upToRevision) ->
+          writer.constant(Kind.RELEASE_HOLD).text(archive).i64(upToRevision);
       case AuthCommand auth -> AuthCommandCodec.write(writer, auth);
       case V2Command v2 -> V2CommandCodec.write(writer, v2);
     }
@@ -234,6 +250,10 @@ public final class CommandCodec {
       case CLUSTER_VERSION -> new Command.ClusterVersion(reader.text());
       case FEATURE_LEVEL -> new Command.FeatureLevel(reader.i32());
       case CHANGE_RECORDS -> new Command.ChangeRecords(reader.list(CommandCodec::record));
+      case NOTE_TIME -> new ArchiveCommand.NoteTime(new TimeNote(reader.i64(), reader.i64()));
+      case PLACE_HOLD ->
+          new ArchiveCommand.PlaceHold(new Hold(reader.text(), reader.i64(), reader.i64()));
+      case RELEASE_HOLD -> new ArchiveCommand.ReleaseHold(reader.text(), reader.i64());
       case ON_BEHALF -> onBehalf(reader);
       case AUTH_ENABLE,
           AUTH_DISABLE,

@@ -18,6 +18,7 @@ public sealed interface Command
         Command.FeatureLevel,
         Command.ChangeRecords,
         Command.OnBehalf,
+        ArchiveCommand,
         AuthCommand,
         V2Command {
 

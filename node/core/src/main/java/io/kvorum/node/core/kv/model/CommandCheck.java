@@ -34,6 +34,7 @@ public final class CommandCheck {
           Command.ClusterVersion _,
           Command.FeatureLevel _,
           Command.ChangeRecords _,
+          ArchiveCommand _,
           AuthCommand _,
           V2Command _ ->
           Optional.empty();

@@ -71,6 +71,9 @@ public sealed interface Outcome {
   /// Named records were changed, or the entry held no command at all.
   record Recorded(long revision) implements Success {}
 
+  /// A hold was placed, moved or released.
+  record HoldsChanged(long revision) implements Success {}
+
   /// Users or roles were changed, or were already as requested.
   record AccountsChanged(long revision) implements Success {}
 
@@ -105,6 +108,9 @@ public sealed interface Outcome {
   record LeaseExists(long id) implements Failure {}
 
   record LeaseTtlTooLarge(long ttlSeconds) implements Failure {}
+
+  /// The cluster has [Hold#MAX_HOLDS] holds already.
+  record TooManyHolds() implements Failure {}
 
   /// A member has raised NO_SPACE.
   record NoSpace() implements Failure {}

@@ -27,6 +27,7 @@ public final class Quota {
           Command.ClusterVersion _,
           Command.FeatureLevel _,
           Command.ChangeRecords _,
+          ArchiveCommand _,
           AuthCommand _,
           V2Command _ ->
           0;

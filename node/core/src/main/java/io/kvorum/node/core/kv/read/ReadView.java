@@ -230,19 +230,9 @@ public final class ReadView implements AutoCloseable {
     return new HistoryWalk(snapshot, 0);
   }
 
-  /// Returns why the changes from this revision on cannot all be read, or null if they can.
-  public Outcome.@Nullable Failure refusalOfChanges(long firstRevision) {
-    if (firstRevision > revision() + 1) {
-      return new Outcome.FutureRevision(revision());
-    }
-    return firstRevision > compactRevision()
-        ? null
-        : new Outcome.RevisionCompacted(compactRevision());
-  }
-
-  /// Iterates over every change from a revision that is not refused. Close it before the view.
-  public ChangeWalk changes(long firstRevision) {
-    return new HistoryWalk(snapshot, firstRevision);
+  /// The changes, holds and revision clock, for incremental backups.
+  public ArchiveView archive() {
+    return new ArchiveView(snapshot, state);
   }
 
   /// Iterates over the same changes in key order, with sizes only. Close it before the view.

@@ -16,7 +16,7 @@ import java.util.Arrays;
 /// | HISTORY | main (8), sub (4) | kind (1); user key |
 /// | LEASE | id (8) | granted and remaining seconds as varints |
 /// | LEASE_KEYS | id (8), user key | nothing |
-/// | META | one letter, name | see `AppliedState`, `CompactionProgress`, `KeyCounts`, `Accounts` |
+/// | META | one letter, name | see `AppliedState`, `CompactionProgress`, `KeyCounts`, `Accounts`, `ArchiveRows`, `HoldProgress` |
 /// | V2 | | see `V2Rows` |
 ///
 /// A zero byte of a user key is escaped as 00 FF, so 00 00 ends the key and sorts below every

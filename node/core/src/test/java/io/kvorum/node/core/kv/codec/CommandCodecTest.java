@@ -5,14 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.model.Alarm;
+import io.kvorum.node.core.kv.model.ArchiveCommand;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Compare;
+import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.Permission;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RecordChange;
+import io.kvorum.node.core.kv.model.TimeNote;
 import io.kvorum.node.core.kv.model.V2Command;
 import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.ProjectRoot;
@@ -80,7 +83,10 @@ final class CommandCodecTest {
               "/a", new V2Command.Expected("w", 7), "v", V2Command.Lifetime.ENDLESS, 3),
           new V2Command.Delete("/a", true, false, 3),
           new V2Command.CompareAndDelete("/a", new V2Command.Expected("", 7), 3),
-          new V2Command.Expire(3));
+          new V2Command.Expire(3),
+          new ArchiveCommand.NoteTime(new TimeNote(300, 1_000)),
+          new ArchiveCommand.PlaceHold(new Hold("a", 300, 4_096)),
+          new ArchiveCommand.ReleaseHold("a", 300));
 
   /// Each target once, and each result.
   private static List<Compare> compares() {
@@ -113,6 +119,7 @@ final class CommandCodecTest {
   private static int format(Command command) {
     return switch (command) {
       case Command.AlarmRequest alarm when alarm.type() == Alarm.Type.CORRUPT_MEMBER -> 4;
+      case ArchiveCommand _ -> 5;
       case V2Command _ -> 3;
       case AuthCommand _, Command.OnBehalf _ -> 2;
       default -> 1;

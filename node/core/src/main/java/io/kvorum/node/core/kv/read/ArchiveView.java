@@ -1,0 +1,79 @@
+package io.kvorum.node.core.kv.read;
+
+import io.kvorum.node.core.kv.model.Hold;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.TimeNote;
+import io.kvorum.node.core.kv.store.AppliedState;
+import io.kvorum.node.core.kv.store.ArchiveRows;
+import io.kvorum.node.core.kv.store.HoldProgress;
+import io.kvorum.node.core.kv.store.KvStore;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// What incremental backups read from a view: changes, holds and the revision clock. It is valid
+/// while its view is open.
+public final class ArchiveView {
+  private final KvStore.Reader reader;
+  private final AppliedState state;
+
+  ArchiveView(KvStore.Reader reader, AppliedState state) {
+    this.reader = reader;
+    this.state = state;
+  }
+
+  /// Returns why the changes from this revision on cannot all be read, or null if they can. As for
+  /// a watch, the compact revision itself can be read.
+  public Outcome.@Nullable Failure refusal(long firstRevision) {
+    if (firstRevision > state.revision() + 1) {
+      return new Outcome.FutureRevision(state.revision());
+    }
+    boolean isReadable =
+        firstRevision >= state.compactRevision()
+            || intactHolds().stream().anyMatch(hold -> hold.firstRevision() <= firstRevision);
+    return isReadable ? null : new Outcome.RevisionCompacted(state.compactRevision());
+  }
+
+  /// Iterates over every change from a revision that is not refused. Close it before the view.
+  public ChangeWalk changes(long firstRevision) {
+    return firstRevision > state.compactRevision()
+        ? new HistoryWalk(reader, firstRevision)
+        : new HeldWalk(reader, firstRevision);
+  }
+
+  /// The replicated holds, sorted by archive.
+  public List<Hold> holds() {
+    return ArchiveRows.holds(reader);
+  }
+
+  /// The holds that this member has not broken.
+  public List<Hold> intactHolds() {
+    return holds().stream().filter(HoldProgress.read(reader)::isIntact).toList();
+  }
+
+  /// The size of the compacted changes that this member keeps for holds.
+  public long heldBytes() {
+    return HoldProgress.read(reader).bytes();
+  }
+
+  /// How many revisions the oldest hold waits for; 0 without a hold.
+  public long unarchivedRevisions() {
+    long next = state.revision() + 1;
+    return next - holds().stream().mapToLong(Hold::firstRevision).reduce(next, Math::min);
+  }
+
+  /// The newest note of the revision clock, even if its revision is compacted.
+  public Optional<TimeNote> newestNote() {
+    return ArchiveRows.newestNote(reader);
+  }
+
+  /// Passes on the notes of a range of revisions, both ends included, oldest first.
+  public void forEachNote(long firstRevision, long lastRevision, Consumer<TimeNote> sink) {
+    try (KvStore.Cursor notes = ArchiveRows.notes(reader, firstRevision, lastRevision + 1)) {
+      while (notes.next()) {
+        sink.accept(ArchiveRows.note(notes));
+      }
+    }
+  }
+}

@@ -1,0 +1,141 @@
+package io.kvorum.node.core.kv.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.core.fakes.MemoryStore;
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.ArchiveCommand;
+import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Hold;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.TimeNote;
+import io.kvorum.node.core.kv.read.ArchiveView;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// The rules of the revision clock and of holds.
+final class ArchiveChangesTest {
+  private static final long NOON = 1_800_000_000_000L;
+  private static final long YEAR = 365L * 24 * 3_600_000;
+
+  private final MemoryStore store = new MemoryStore();
+  private final KvStateMachine kv = KvStateMachine.open(store);
+
+  /// Brings the store to revision 21, with one key.
+  @BeforeEach
+  void write() {
+    apply(new Command.FeatureLevel(KvStateMachine.MAX_FEATURE_LEVEL));
+    for (int i = 0; i < 20; i++) {
+      apply(Command.Put.of(Bytes.utf8("k"), Bytes.utf8("v".repeat(100))));
+    }
+  }
+
+  @Test
+  void noteALittleBehind_takesTheTimeBeforeIt() {
+    apply(note(3, NOON), note(5, NOON - 2_000));
+
+    assertThat(notes()).containsExactly(new TimeNote(3, NOON), new TimeNote(5, NOON));
+  }
+
+  @Test
+  void notesOfAClockThatWasFarAhead_areRetracted() {
+    apply(note(3, NOON), note(5, NOON + YEAR));
+    apply(note(6, NOON + YEAR + 1), note(7, NOON + 5));
+
+    assertThat(notes()).containsExactly(new TimeNote(3, NOON), new TimeNote(7, NOON + 5));
+  }
+
+  @Test
+  void noteOfAnOldOrFutureRevision_isIgnored() {
+    apply(note(5, NOON), note(4, NOON + 1), note(22, NOON + 2));
+
+    assertThat(notes()).containsExactly(new TimeNote(5, NOON));
+  }
+
+  @Test
+  void notes_areCutWithTheHistory_butTheNewestIsRemembered() {
+    apply(note(3, NOON), note(9, NOON + 1), note(15, NOON + 2), hold("a", 10, 1 << 20));
+    apply(new Command.Compact(21));
+    finish(new Compaction(store));
+    assertThat(notes()).map(TimeNote::revision).containsExactly(9L, 15L);
+
+    apply(new ArchiveCommand.ReleaseHold("a", Long.MAX_VALUE));
+    finish(new Compaction(store));
+    assertThat(notes()).isEmpty();
+    assertThat(archive().newestNote()).contains(new TimeNote(15, NOON + 2));
+  }
+
+  @Test
+  void hold_startsOnlyWhereTheHistoryIs() {
+    apply(hold("a", 5, 1 << 20), new Command.Compact(10));
+
+    assertThat(apply(hold("b", 4, 1))).isEqualTo(new Outcome.RevisionCompacted(10));
+    assertThat(apply(hold("b", 23, 1))).isEqualTo(new Outcome.FutureRevision(21));
+    assertThat(apply(hold("b", 6, 1))).isInstanceOf(Outcome.HoldsChanged.class);
+  }
+
+  @Test
+  void holdOverItsBound_breaksAlone() {
+    apply(hold("old", 2, 500), hold("new", 19, 500), new Command.Compact(21));
+    var broken = new ArrayList<Hold>();
+    finish(new Compaction(store, () -> Long.MAX_VALUE, broken::add));
+
+    assertThat(broken).map(Hold::archive).containsExactly("old");
+    assertThat(archive().refusal(18)).isEqualTo(new Outcome.RevisionCompacted(21));
+    assertThat(archive().refusal(19)).isNull();
+    assertThat(archive().heldBytes()).isBetween(200L, 300L);
+  }
+
+  @Test
+  void hold_doesNotFillTheDisk() {
+    apply(hold("a", 2, Long.MAX_VALUE), new Command.Compact(21));
+    finish(new Compaction(store, () -> 500, _ -> {}));
+
+    assertThat(archive().intactHolds()).isEmpty();
+    assertThat(archive().heldBytes()).isZero();
+  }
+
+  @Test
+  void releaseOfABrokenHold_sparesItsSuccessor() {
+    apply(hold("a", 20, 1), new ArchiveCommand.ReleaseHold("a", 2));
+
+    assertThat(archive().holds()).hasSize(1);
+  }
+
+  private static Command note(long revision, long unixMillis) {
+    return new ArchiveCommand.NoteTime(new TimeNote(revision, unixMillis));
+  }
+
+  private static Command hold(String archive, long firstRevision, long maxBytes) {
+    return new ArchiveCommand.PlaceHold(new Hold(archive, firstRevision, maxBytes));
+  }
+
+  /// Applies the commands as one batch, and returns the last outcome.
+  private Outcome apply(Command... commands) {
+    var batch = new ArrayList<Committed>();
+    for (Command command : commands) {
+      long index = kv.appliedIndex() + 1 + batch.size();
+      batch.add(new Committed.CommandEntry(index, 1, CommandCodec.encode(index, command)));
+    }
+    return kv.apply(batch).outcomes().getLast();
+  }
+
+  private static void finish(Compaction compaction) {
+    while (compaction.step(3)) {
+      // Until nothing is left to do.
+    }
+  }
+
+  private ArchiveView archive() {
+    return kv.view().archive();
+  }
+
+  private List<TimeNote> notes() {
+    var notes = new ArrayList<TimeNote>();
+    archive().forEachNote(0, 100, notes::add);
+    return notes;
+  }
+}

@@ -1,0 +1,114 @@
+package io.kvorum.node.server.archive;
+
+import io.kvorum.node.core.kv.codec.CommandCodec;
+import io.kvorum.node.core.kv.model.ArchiveCommand;
+import io.kvorum.node.core.kv.model.Hold;
+import io.kvorum.node.core.kv.model.TimeNote;
+import io.kvorum.node.core.kv.read.ArchiveView;
+import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.raft.Membership;
+import io.kvorum.node.core.replica.Answer;
+import io.kvorum.node.server.api.Backend;
+import io.kvorum.node.server.stage.PendingCall;
+import io.kvorum.node.server.status.MemberCounters;
+import io.netty.channel.EventLoop;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// On the leader, proposes the notes of the revision clock and the release of broken holds. Runs on
+/// the Raft loop.
+public final class ArchiveDriver {
+  private static final Logger LOG = LoggerFactory.getLogger(ArchiveDriver.class);
+
+  /// While there is a hold, each look may take a note.
+  private static final long LOOK_MILLIS = 1_000;
+
+  private static final int LOOKS_PER_NOTE_WITHOUT_HOLD = 10;
+
+  private final Backend backend;
+  private final PeerClocks clocks;
+  private int looksUntilNote;
+  private boolean underWay;
+
+  public ArchiveDriver(Backend backend, PeerClocks clocks) {
+    this.backend = backend;
+    this.clocks = clocks;
+  }
+
+  public void start(EventLoop loop) {
+    var _ =
+        loop.scheduleWithFixedDelay(this::look, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  /// Logs and counts a hold that this member's compaction has given up. Any thread may call it.
+  public static void reportBroken(Hold hold, MemberCounters counters) {
+    counters.holdsBroken.increment();
+    LOG.warn(
+        "the hold of archive {} from revision {} is broken: it kept more than its {} bytes, or more"
+            + " than the disk has free; the archive's next backup will be a full one",
+        hold.archive(),
+        hold.firstRevision(),
+        hold.maxBytes());
+  }
+
+  private void look() {
+    looksUntilNote = Math.max(0, looksUntilNote - 1);
+    if (underWay
+        || backend.leader().memberId() != backend.memberId()
+        || backend.featureLevel() < CommandCodec.ARCHIVE_FEATURE_LEVEL) {
+      return;
+    }
+    try (ReadView view = backend.retainView()) {
+      ArchiveView archive = view.archive();
+      List<Hold> intact = archive.intactHolds();
+      Optional<Hold> broken =
+          archive.holds().stream().filter(hold -> !intact.contains(hold)).findFirst();
+      long noted = archive.newestNote().map(TimeNote::revision).orElse(1L);
+      if (broken.isPresent()) {
+        propose(
+            new ArchiveCommand.ReleaseHold(broken.get().archive(), broken.get().firstRevision()));
+      } else if (view.revision() > noted && (looksUntilNote == 0 || !intact.isEmpty())) {
+        note(view.revision());
+      }
+    }
+  }
+
+  /// The revision is fixed before any clock is read, so the note is true however late it commits.
+  private void note(long revision) {
+    underWay = true;
+    looksUntilNote = LOOKS_PER_NOTE_WITHOUT_HOLD;
+    Membership membership = backend.cluster().membership();
+    var poll = new ClockPoll(membership);
+    for (MemberId voter : membership.voters()) {
+      if (voter.value() == backend.memberId()) {
+        poll.add(System.currentTimeMillis());
+      } else {
+        var _ = clocks.unixMillisOf(voter).whenComplete((millis, _) -> poll.add(millis));
+      }
+    }
+    var _ =
+        poll.result()
+            .thenAccept(time -> {
+              underWay = false;
+              time.ifPresent(
+                  millis -> propose(new ArchiveCommand.NoteTime(new TimeNote(revision, millis))));
+            });
+  }
+
+  /// A command that fails is due again at a later look.
+  private void propose(ArchiveCommand command) {
+    underWay = true;
+    backend.propose(
+        command,
+        new PendingCall() {
+          @Override
+          protected void answered(Answer answer) {
+            underWay = false;
+          }
+        });
+  }
+}
