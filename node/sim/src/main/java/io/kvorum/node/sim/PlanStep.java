@@ -1,5 +1,8 @@
 package io.kvorum.node.sim;
 
+import java.util.EnumSet;
+import java.util.List;
+
 /// One action at a given tick: a client request, an operator's change or a fault. Shrinking a
 /// failure omits steps from the plan.
 ///
@@ -23,13 +26,19 @@ record PlanStep(int number, int tick, Act act) {
 
   /// A command on keys that are not checked for linearizability: leases, compaction, deletions.
   record Background(int member, Kind kind, int number) implements Act {
+    /// The kinds in every plan. [ArchiveSteps] adds the others to some.
+    static final List<Kind> OF_CLIENTS = List.copyOf(EnumSet.range(Kind.GRANT, Kind.COMPACT));
+
     enum Kind {
       GRANT,
       PUT_WITH_LEASE,
       CHECKPOINT,
       REVOKE,
       DELETE,
-      COMPACT
+      COMPACT,
+      NOTE_TIME,
+      PLACE_HOLD,
+      RELEASE_HOLD
     }
   }
 

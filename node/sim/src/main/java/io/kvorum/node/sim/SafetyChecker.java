@@ -4,7 +4,9 @@ import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.apply.Applied;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Event;
+import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.model.TimeNote;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.Leadership;
@@ -21,6 +23,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -40,7 +43,13 @@ final class SafetyChecker {
   private record Effect(Entry entry, Answer answer) {}
 
   /// A summary of a state.
-  private record Content(long revision, long compactRevision, long keys, long term) {}
+  private record Content(
+      long revision,
+      long compactRevision,
+      long keys,
+      long term,
+      List<Hold> holds,
+      Optional<TimeNote> newestNote) {}
 
   private record Hash(long compactRevision, Outcome hashed) {}
 
@@ -191,7 +200,13 @@ final class SafetyChecker {
   /// A member's state at an index must equal that of the other members there.
   void checkState(MemberId member, ReadView view, boolean inFull) {
     var content =
-        new Content(view.revision(), view.compactRevision(), view.keys(), view.appliedTerm());
+        new Content(
+            view.revision(),
+            view.compactRevision(),
+            view.keys(),
+            view.appliedTerm(),
+            view.archive().holds(),
+            view.archive().newestNote());
     Content earlier = contents.putIfAbsent(view.appliedIndex(), content);
     check(
         earlier == null || earlier.equals(content),
@@ -204,6 +219,9 @@ final class SafetyChecker {
           other == null || other.equals(hash),
           "one content at an index",
           member + " has " + hash + " at " + view.appliedIndex() + ", others " + other);
+      for (Hold hold : view.archive().intactHolds()) {
+        check(ArchiveSteps.isKept(hold, view), "held history", member + " has a gap in " + hold);
+      }
     }
   }
 

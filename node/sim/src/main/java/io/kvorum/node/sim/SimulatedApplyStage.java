@@ -135,7 +135,9 @@ final class SimulatedApplyStage {
         .simulation
         .watchers()
         .forEach(watcher -> watcher.applied(process, batch.applied().events(), view));
-    if (batch.applied().outcomes().stream().anyMatch(Outcome.Compacted.class::isInstance)) {
+    if (batch.applied().outcomes().stream()
+        .anyMatch(outcome ->
+            outcome instanceof Outcome.Compacted || outcome instanceof Outcome.HoldsChanged)) {
       scheduleCompaction();
     }
   }

@@ -20,7 +20,9 @@ record SimulationPlan(long seed, FaultProfile faultProfile, List<PlanStep> steps
   static SimulationPlan of(long seed) {
     SimulationPlan plan = withoutLeases(seed);
     RandomGenerator random = new Randomness(seed).stream(Randomness.Purpose.LEASES, 0);
-    return random.nextBoolean() ? plan.withLeases(random) : plan;
+    SimulationPlan leased = random.nextBoolean() ? plan.withLeases(random) : plan;
+    // The seeds that tests keep for what they once found are not among these.
+    return Math.floorMod(seed, 4) == 2 ? ArchiveSteps.addTo(leased, random) : leased;
   }
 
   /// The seed's plan without the checked leases.
@@ -155,9 +157,9 @@ record SimulationPlan(long seed, FaultProfile faultProfile, List<PlanStep> steps
     }
 
     private PlanStep.Act background() {
-      PlanStep.Background.Kind[] kinds = PlanStep.Background.Kind.values();
+      List<PlanStep.Background.Kind> kinds = PlanStep.Background.OF_CLIENTS;
       return new PlanStep.Background(
-          member(), kinds[random.nextInt(kinds.length)], random.nextInt(8));
+          member(), kinds.get(random.nextInt(kinds.size())), random.nextInt(8));
     }
 
     private void drawOperators() {
