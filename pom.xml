@@ -43,6 +43,7 @@
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
+    <awssdk.version>2.59.7</awssdk.version>
     <bouncycastle.version>1.82</bouncycastle.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <cel.version>0.13.1</cel.version>
@@ -70,6 +71,7 @@
     <!-- The newest plugin with a linux-x86_64 binary; it works with the newer runtime. -->
     <protoc-gen-grpc-java.version>1.83.1</protoc-gen-grpc-java.version>
     <rocksdb.version>11.8.1</rocksdb.version>
+    <s3proxy.version>2.7.0</s3proxy.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.5</snakeyaml.version>
     <xz.version>1.12</xz.version>

@@ -1,0 +1,131 @@
+package io.kvorum.testkit.s3;
+
+import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
+import io.kvorum.testkit.Certificates;
+import io.kvorum.testkit.Loopback;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+
+/// A real S3 server, s3proxy, behind an [S3Filter]. It takes path-style requests for any region.
+///
+/// A bucket is a folder and an object is a file, so a test can damage or delete one by hand. A
+/// start costs some seconds of CPU time: share one server between the tests of a class.
+///
+/// ```
+/// try (var s3 = new S3Server(folder)) {
+///   Path bucket = s3.createBucket("backups");
+///   s3.filter().strict(true);
+///   s3.filter().fail(0.3, seed);
+/// }
+/// ```
+public final class S3Server implements AutoCloseable {
+
+  public static final String ACCESS_KEY = "kvorum-test";
+  public static final String SECRET_KEY = "kvorum-test-secret";
+
+  /// The variables that give a program the credentials.
+  public static final Map<String, String> CREDENTIALS =
+      Map.of("AWS_ACCESS_KEY_ID", ACCESS_KEY, "AWS_SECRET_ACCESS_KEY", SECRET_KEY);
+
+  private static final int PORT = 9000;
+  private static final int TLS_PORT = 9443;
+
+  private final Path buckets;
+  private final String address = Loopback.next(PORT, TLS_PORT, S3Backend.PORT);
+  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private final List<HttpServer> ports = new ArrayList<>();
+  private final S3Backend backend;
+  private final S3Filter filter;
+
+  /// Starts a server with its data in `folder`, and waits until it is ready.
+  public S3Server(Path folder) throws IOException {
+    // Without this, each answer with a body waits 40 ms for a delayed acknowledgement.
+    System.setProperty("sun.net.httpserver.nodelay", "true");
+    buckets = Files.createDirectories(folder.toAbsolutePath().resolve("buckets"));
+    backend = new S3Backend(address, buckets, folder.resolve("s3proxy.conf"));
+    filter = new S3Filter(backend, buckets);
+    serve(HttpServer.create(), PORT);
+  }
+
+  /// Runs a server with the bucket `backups` until it is stopped.
+  ///
+  /// The arguments are a folder and, for a strict and faulty server, the share of calls that fail.
+  public static void main(String[] arguments) throws Exception {
+    if (arguments.length == 0 || arguments.length > 2) {
+      System.err.println("Usage: S3Server FOLDER [FAILING_SHARE]");
+      return;
+    }
+    Path folder = Path.of(arguments[0]).toAbsolutePath();
+    var server = new S3Server(folder);
+    if (arguments.length == 2) {
+      server.filter().strict(true);
+      server.filter().fail(Double.parseDouble(arguments[1]), 1);
+    }
+    var certificates = new Certificates(folder);
+    System.out.println("s3://backups is in " + server.createBucket("backups"));
+    CREDENTIALS.forEach((name, value) -> System.out.println("export " + name + "=" + value));
+    System.out.println("--s3-endpoint " + server.endpoint());
+    System.out.printf(
+        "--s3-endpoint %s --s3-cacert %s%n",
+        server.serveTls(certificates), certificates.file("ca.crt"));
+  }
+
+  /// Returns the URL without TLS.
+  public String endpoint() {
+    return "http://" + address + ":" + PORT;
+  }
+
+  /// Also serves TLS, with a certificate from the CA `ca.crt` of `certificates`. Returns the URL.
+  public String serveTls(Certificates certificates) throws Exception {
+    certificates.issue("s3", "IP:" + address);
+    certificates.openssl(
+        "pkcs12 -export -in s3.crt -inkey s3.key -passout pass:s3 -out s3.p12".split(" ", -1));
+    char[] password = "s3".toCharArray();
+    var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+    keys.init(
+        KeyStore.getInstance(Path.of(certificates.file("s3.p12")).toFile(), password), password);
+    var context = SSLContext.getInstance("TLS");
+    context.init(keys.getKeyManagers(), null, null);
+    var port = HttpsServer.create();
+    port.setHttpsConfigurator(new HttpsConfigurator(context));
+    serve(port, TLS_PORT);
+    return "https://" + address + ":" + TLS_PORT;
+  }
+
+  private void serve(HttpServer server, int port) throws IOException {
+    server.bind(new InetSocketAddress(InetAddress.ofLiteral(address), port), 0);
+    server.createContext("/", filter::handle);
+    server.setExecutor(threads);
+    server.start();
+    ports.add(server);
+  }
+
+  /// Creates a bucket unless it exists, and returns its folder.
+  public Path createBucket(String name) throws IOException {
+    return Files.createDirectories(buckets.resolve(name));
+  }
+
+  public S3Filter filter() {
+    return filter;
+  }
+
+  @Override
+  public void close() {
+    ports.forEach(port -> port.stop(0));
+    backend.close();
+    threads.close();
+  }
+}
