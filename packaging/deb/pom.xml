@@ -48,19 +48,37 @@
                 <id>program-native-code</id>
                 <phase>package</phase>
               </execution>
-              <!-- The member and the client share their jars here, and so also the class path order. -->
+              <!-- The member and the client share their jars here. Only the client has the AWS SDK, and each has its own logger. -->
               <execution>
-                <id>classpath</id>
+                <id>node-classpath</id>
                 <phase>package</phase>
                 <goals>
                   <goal>build-classpath</goal>
                 </goals>
                 <configuration>
                   <includeScope>runtime</includeScope>
+                  <excludeGroupIds>software.amazon.awssdk,software.amazon.eventstream,org.reactivestreams</excludeGroupIds>
+                  <excludeArtifactIds>node-archive,node-ctl,slf4j-jdk14</excludeArtifactIds>
                   <prefix>lib</prefix>
                   <fileSeparator>/</fileSeparator>
                   <pathSeparator>:</pathSeparator>
                   <outputFile>${project.build.directory}/node.classpath</outputFile>
+                </configuration>
+              </execution>
+              <execution>
+                <id>ctl-classpath</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>build-classpath</goal>
+                </goals>
+                <configuration>
+                  <includeScope>runtime</includeScope>
+                  <excludeGroupIds>ch.qos.logback</excludeGroupIds>
+                  <excludeArtifactIds>jul-to-slf4j</excludeArtifactIds>
+                  <prefix>lib</prefix>
+                  <fileSeparator>/</fileSeparator>
+                  <pathSeparator>:</pathSeparator>
+                  <outputFile>${project.build.directory}/ctl.classpath</outputFile>
                 </configuration>
               </execution>
             </executions>
@@ -120,10 +138,13 @@
                       </mapper>
                     </data>
                     <data>
-                      <type>link</type>
-                      <linkName>/usr/lib/kvorum/ctl.classpath</linkName>
-                      <linkTarget>node.classpath</linkTarget>
-                      <symlink>true</symlink>
+                      <type>file</type>
+                      <src>${project.build.directory}/ctl.classpath</src>
+                      <mapper>
+                        <type>perm</type>
+                        <prefix>/usr/lib/kvorum</prefix>
+                        <filemode>644</filemode>
+                      </mapper>
                     </data>
                     <data>
                       <type>link</type>

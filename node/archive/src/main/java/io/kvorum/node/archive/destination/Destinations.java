@@ -14,6 +14,10 @@ public final class Destinations {
   ///
   /// @throws IllegalArgumentException if the address or an option is wrong
   public static Destination open(String uri, S3Options options) {
+    // Only this branch loads the AWS SDK.
+    if (uri.startsWith(S3Address.SCHEME)) {
+      return S3Destination.open(S3Address.parse(uri), options);
+    }
     if (uri.startsWith(FILE + "/")) {
       return new FolderDestination(Path.of(uri.substring(FILE.length())));
     }
