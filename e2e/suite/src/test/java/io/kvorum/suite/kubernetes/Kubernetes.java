@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Http;
 import io.kvorum.testkit.Program;
+import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
@@ -109,14 +110,19 @@ abstract class Kubernetes implements AutoCloseable {
 
   /// Applies a StoreCluster with these fields in its spec.
   void applyCluster(String name, String spec) {
+    apply("StoreCluster", name, spec);
+  }
+
+  /// Applies an object of one of Kvorum's kinds.
+  void apply(String kind, String name, String spec) {
     apply(
         """
         apiVersion: kvorum.io/v1alpha1
-        kind: StoreCluster
+        kind: %s
         metadata: {name: %s}
         spec: {%s}
         """
-            .formatted(name, spec));
+            .formatted(kind, name, spec));
   }
 
   /// Merges JSON into a cluster's spec.
@@ -154,6 +160,16 @@ abstract class Kubernetes implements AutoCloseable {
     return launch(arguments).start();
   }
 
+  /// `kubectl kvorum`, to be started. kubectl takes its flags only after the name of a plugin.
+  Program.Launch plugin(String... arguments) {
+    return Program.command("kubectl", "kvorum")
+        .with(arguments)
+        .with(launch().words().stream().skip(1).toArray(String[]::new))
+        .environment(
+            "PATH", ProjectRoot.find().resolve("packaging/kubectl") + ":" + System.getenv("PATH"))
+        .environment("KVORUM_BUILD", "skip");
+  }
+
   /// `kubectl apply` of a manifest.
   void apply(String manifest) {
     mustSucceed(launch("apply", "-f", "-"), manifest);
@@ -176,6 +192,11 @@ abstract class Kubernetes implements AutoCloseable {
   /// The StoreCluster of this name, as the API has it.
   JsonNode storeCluster(String name) {
     return get(clusters() + "/" + name);
+  }
+
+  /// What the API has below Kvorum's group in this namespace, such as `storebackups/first`.
+  JsonNode custom(String path) {
+    return get("/apis/kvorum.io/v1alpha1/namespaces/%s/%s".formatted(namespace(), path));
   }
 
   /// The Pod of this name; a missing node when there is none.

@@ -98,6 +98,11 @@ final class LocalKubernetes extends Kubernetes {
     fault("return-node", node);
   }
 
+  /// Destroys the volume of a claim.
+  void loseVolume(String claim) {
+    fault("lose-volume", claim);
+  }
+
   /// `localkube fault` on this folder, which must succeed.
   private void fault(String kind, String object) {
     mustSucceed(

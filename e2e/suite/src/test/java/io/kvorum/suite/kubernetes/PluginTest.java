@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.testkit.Program;
-import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -54,8 +53,8 @@ final class PluginTest {
     assertThat(plan("replicaz: 3").errors()).contains("replicaz").hasLineCount(1);
     assertThat(kubernetes.storeCluster("plugged").at("/metadata/generation").asInt()).isEqualTo(2);
 
-    try (Program status = plugin("status", "plugged", "-w").start();
-        Program logs = plugin("logs", "plugged", "-f").start()) {
+    try (Program status = kubernetes.plugin("status", "plugged", "-w").start();
+        Program logs = kubernetes.plugin("logs", "plugged", "-f").start()) {
       status.awaitLine("plugged is Healthy: 2 of 2 voters are healthy", BOUND);
       assertThat(run("move-leader", "--to", "plugged-1"))
           .contains("Succeeded: plugged-1 is the leader");
@@ -144,24 +143,15 @@ final class PluginTest {
   }
 
   private Program.Result plan(String spec, String... flags) {
-    return plugin("plan", "-f", "-")
+    return kubernetes
+        .plugin("plan", "-f", "-")
         .with(flags)
         .run(manifest(spec).getBytes(StandardCharsets.UTF_8), BOUND);
   }
 
   private String run(String... arguments) {
-    Program.Result result = plugin(arguments).run(BOUND);
+    Program.Result result = kubernetes.plugin(arguments).run(BOUND);
     assertThat(result.exitCode()).as(result.output() + result.errors()).isZero();
     return result.output();
-  }
-
-  /// kubectl takes its flags only after the name of a plugin.
-  private Program.Launch plugin(String... arguments) {
-    return Program.command("kubectl", "kvorum")
-        .with(arguments)
-        .with(kubernetes.launch().words().stream().skip(1).toArray(String[]::new))
-        .environment(
-            "PATH", ProjectRoot.find().resolve("packaging/kubectl") + ":" + System.getenv("PATH"))
-        .environment("KVORUM_BUILD", "skip");
   }
 }

@@ -77,8 +77,23 @@ final class RightsTest {
     awaitAsked(state, "patch :persistentvolumeclaims");
     awaitAsked(state, "delete :persistentvolumeclaims");
     awaitAsked(state, "delete kvorum.io:storemembers");
+    backUp(kubernetes, state);
     kubernetes.kubectl("delete", "secret", "demo-peer-ca");
     awaitAsked(state, "update :secrets");
+  }
+
+  private static void backUp(LocalKubernetes kubernetes, Path state) {
+    String spec =
+        "clusterRef: {name: demo}, onDelete: Delete, " + BackupTrial.claim(kubernetes, "archive");
+    kubernetes.apply("StoreBackup", "once", spec + ", ttlSecondsAfterFinished: 0");
+    awaitAsked(state, "delete kvorum.io:storebackups");
+    kubernetes.apply(
+        "StoreBackupSchedule",
+        "daily",
+        spec + ", schedule: '0 0 * * *', immediate: true, verification: {enabled: false}");
+    awaitAsked(state, "create kvorum.io:storebackups");
+    kubernetes.kubectl("delete", "kvbs", "daily");
+    awaitAsked(state, "delete batch:jobs");
   }
 
   /// It gives up its Lease, so that a successor need not wait.

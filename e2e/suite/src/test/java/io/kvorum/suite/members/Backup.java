@@ -7,11 +7,23 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /// Restores a backup into a Kvorum or etcd member, with that product's own tool.
-final class Backup {
+public final class Backup {
 
   private static final Duration BOUND = Duration.ofMinutes(2);
 
   private Backup() {}
+
+  /// Starts one member from a backup.
+  public static MemberCluster serve(Product product, Path folder, Path backup) {
+    var cluster = new MemberCluster(product, folder, 1);
+    try {
+      restore(cluster.member(0), product, cluster.initialCluster(), backup);
+      return cluster.start();
+    } catch (AssertionError | RuntimeException failure) {
+      cluster.close();
+      throw failure;
+    }
+  }
 
   static void restore(
       MemberProcess member, Product product, String cluster, Path backup, String... more) {

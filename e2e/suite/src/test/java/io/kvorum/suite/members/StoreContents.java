@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Fills a store with every kind of data that a backup must restore, and reads a whole store for
 /// comparison with another.
-final class StoreContents implements AutoCloseable {
+public final class StoreContents implements AutoCloseable {
 
   private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[] {0});
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
@@ -40,7 +40,7 @@ final class StoreContents implements AutoCloseable {
 
   private final ManagedChannel channel;
 
-  StoreContents(String endpoint) {
+  public StoreContents(String endpoint) {
     channel =
         NettyChannelBuilder.forTarget(endpoint)
             .usePlaintext()
@@ -53,13 +53,13 @@ final class StoreContents implements AutoCloseable {
   /// @param keys all keys with their values, by the revision at which they were read
   /// @param hashes those of the history up to each revision
   /// @param leases by id
-  record Read(
+  public record Read(
       SortedMap<Long, List<KeyValue>> keys,
       SortedMap<Long, Integer> hashes,
       SortedMap<Long, Lease> leases) {}
 
   /// A lease: the seconds it was granted for, and its keys in order.
-  record Lease(long seconds, List<ByteString> keys) {}
+  public record Lease(long seconds, List<ByteString> keys) {}
 
   private KVGrpc.KVBlockingStub kv() {
     return KVGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_BOUND_SECONDS, TimeUnit.SECONDS);
@@ -75,7 +75,7 @@ final class StoreContents implements AutoCloseable {
         .withDeadlineAfter(CALL_BOUND_SECONDS, TimeUnit.SECONDS);
   }
 
-  long revision() {
+  public long revision() {
     return kv().range(RangeRequest.newBuilder().setKey(EVERYTHING).build())
         .getHeader()
         .getRevision();
@@ -83,7 +83,7 @@ final class StoreContents implements AutoCloseable {
 
   /// Writes thousands of keys with a history: overwritten, deleted and made again, leased, long,
   /// empty, no text; compacted in its middle. Returns revisions that can be read.
-  List<Long> fill() {
+  public List<Long> fill() {
     for (int batch = 0; batch < BATCHES; batch++) {
       putBatch(batch);
     }
@@ -141,7 +141,7 @@ final class StoreContents implements AutoCloseable {
         .getCount();
   }
 
-  int hash(long revision) {
+  public int hash(long revision) {
     return maintenance().hashKV(HashKVRequest.newBuilder().setRevision(revision).build()).getHash();
   }
 
@@ -159,7 +159,8 @@ final class StoreContents implements AutoCloseable {
     var _ = kv().txn(txn.build());
   }
 
-  private long put(String key, String value, long lease) {
+  /// Returns the revision of the write.
+  public long put(String key, String value, long lease) {
     return put(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value), lease);
   }
 
@@ -181,7 +182,7 @@ final class StoreContents implements AutoCloseable {
 
   /// Reads at these revisions. Before 3.6 etcd hashes no history that ends at the compact revision,
   /// the first of them.
-  Read read(List<Long> revisions) {
+  public Read read(List<Long> revisions) {
     var keys = new TreeMap<Long, List<KeyValue>>();
     revisions.forEach(revision -> keys.put(revision, keys(revision)));
     var hashes = new TreeMap<Long, Integer>();
@@ -191,7 +192,7 @@ final class StoreContents implements AutoCloseable {
     return new Read(keys, hashes, leases());
   }
 
-  List<KeyValue> keys(long revision) {
+  public List<KeyValue> keys(long revision) {
     return kv().range(
             RangeRequest.newBuilder()
                 .setKey(EVERYTHING)
@@ -201,7 +202,7 @@ final class StoreContents implements AutoCloseable {
         .getKvsList();
   }
 
-  SortedMap<Long, Lease> leases() {
+  public SortedMap<Long, Lease> leases() {
     var leases = new TreeMap<Long, Lease>();
     for (LeaseStatus lease :
         lease().leaseLeases(LeaseLeasesRequest.getDefaultInstance()).getLeasesList()) {

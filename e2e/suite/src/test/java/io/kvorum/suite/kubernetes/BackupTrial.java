@@ -1,0 +1,167 @@
+package io.kvorum.suite.kubernetes;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import io.kvorum.testkit.Program;
+import io.kvorum.testkit.s3.S3Server;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/// A Kubernetes of its own, with the steps that the tests of backups and recoveries share.
+final class BackupTrial implements AutoCloseable {
+
+  /// A step may wait for a schedule, and for the back-off after a failure.
+  static final Duration BOUND = Duration.ofMinutes(10);
+
+  private final LocalKubernetes kubernetes;
+
+  BackupTrial(Path folder) {
+    this.kubernetes = new LocalKubernetes(folder.resolve("state"), false);
+  }
+
+  LocalKubernetes kubernetes() {
+    return kubernetes;
+  }
+
+  /// Applies a cluster of one member, whose volume goes with it.
+  void applyCluster(String name, String... fields) {
+    var spec =
+        new StringJoiner(", ")
+            .add(
+                "version: 0.1.0, replicas: 1, storage: {size: 1Gi, retention: {onClusterDelete: Delete}}");
+    List.of(fields).forEach(spec::add);
+    kubernetes.applyCluster(name, spec.toString());
+  }
+
+  /// Waits until a cluster of one member serves, and returns its endpoint.
+  String awaitEndpoint(String cluster) {
+    kubernetes.awaitSettled(cluster, 1, BOUND);
+    Kubernetes.await(
+        cluster + " has a ready Pod", BOUND, () -> !kubernetes.endpoints(cluster).isEmpty());
+    return kubernetes.endpoints(cluster).getFirst();
+  }
+
+  /// Creates or changes the Secret `s3`, which [#bucket] names.
+  void applyCredentials(String secretKey) {
+    kubernetes.apply(
+        """
+        apiVersion: v1
+        kind: Secret
+        metadata: {name: s3}
+        stringData: {AWS_ACCESS_KEY_ID: %s, AWS_SECRET_ACCESS_KEY: %s}
+        """
+            .formatted(S3Server.ACCESS_KEY, secretKey));
+  }
+
+  /// The field `destination` for a bucket.
+  static String bucket(S3Server s3, String bucket) {
+    return "destination: {s3: {bucket: %s, prefix: prod, endpoint: '%s', pathStyle: true, credentialsSecretRef: {name: s3}}}"
+        .formatted(bucket, s3.endpoint());
+  }
+
+  /// Creates a claim, and returns the field `destination` for it.
+  static String claim(Kubernetes kubernetes, String name) {
+    kubernetes.apply(
+        """
+        apiVersion: v1
+        kind: PersistentVolumeClaim
+        metadata: {name: %s}
+        spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+        """
+            .formatted(name));
+    return "destination: {volume: {claimName: %s, subPath: prod}}".formatted(name);
+  }
+
+  /// Waits until an object such as `storebackups/first` fits, and returns it.
+  JsonNode await(String path, String what, Predicate<JsonNode> fits) {
+    var last = new AtomicReference<JsonNode>(MissingNode.getInstance());
+    try {
+      Kubernetes.await(
+          path + ": " + what,
+          BOUND,
+          () -> {
+            JsonNode object = kubernetes.custom(path);
+            last.set(object);
+            return fits.test(object);
+          });
+    } catch (AssertionError e) {
+      throw new AssertionError(
+          String.join(
+              "\n",
+              e.getMessage(),
+              last.get().toPrettyString(),
+              kubernetes.kubectl("get", "kvc,kvbs,kvb,kvo,jobs,pods,pvc", "-o", "wide"),
+              kubernetes.tryKubectl("", "logs", "-l", "job-name", "--tail=20").output()),
+          e);
+    }
+    return last.get();
+  }
+
+  /// Waits until one of an object's conditions has this reason, and returns its message.
+  String awaitReason(String path, String reason) {
+    return withReason(await(path, reason, object -> withReason(object, reason).isPresent()), reason)
+        .orElseThrow();
+  }
+
+  private static Optional<String> withReason(JsonNode object, String reason) {
+    return object
+        .at("/status/conditions")
+        .valueStream()
+        .filter(condition -> condition.path("reason").asText().equals(reason))
+        .map(condition -> condition.path("message").asText())
+        .findFirst();
+  }
+
+  /// Waits until a schedule is Ready and has saved this revision.
+  void awaitSaved(String schedule, long revision) {
+    await(
+        "storebackupschedules/" + schedule,
+        "revision " + revision + " is saved",
+        object ->
+            object.at("/status/lastBackup/revision").asLong() >= revision
+                && Kubernetes.condition(object, "Ready").path("status").asText().equals("True"));
+  }
+
+  /// Leaves nothing of the clusters, their backups and their volumes in Kubernetes.
+  void deleteEverything() {
+    kubernetes.kubectl("delete", "kvc", "--all");
+    kubernetes.kubectl("delete", "kvbs,kvb", "--all");
+    Kubernetes.await(
+        "no object is left",
+        BOUND,
+        () -> {
+          // The Job that cleans up after a schedule has no owner, and may be created late.
+          kubernetes.kubectl("delete", "jobs,pvc", "--all", "--wait=false");
+          return kubernetes.kubectl("get", "kvm,kvb,jobs,pods,pvc,pv", "-o", "name").isBlank();
+        });
+  }
+
+  /// Stock etcdctl, to be started. The command's words are separated by blanks.
+  static Program.Launch etcdctl(String endpoint, String command) {
+    return Program.command(
+            "etcdctl", "--endpoints=" + endpoint, "--dial-timeout=60s", "--command-timeout=60s")
+        .with(command.split(" ", -1));
+  }
+
+  /// The files below a folder whose names end so.
+  static List<Path> files(Path folder, String ending) throws IOException {
+    try (Stream<Path> all = Files.walk(folder)) {
+      return all.filter(file -> Files.isRegularFile(file) && file.toString().endsWith(ending))
+          .sorted()
+          .toList();
+    }
+  }
+
+  @Override
+  public void close() {
+    kubernetes.close();
+  }
+}
