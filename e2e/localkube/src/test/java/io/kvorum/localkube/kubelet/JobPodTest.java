@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -154,18 +153,18 @@ final class JobPodTest {
   }
 
   @Test
-  void readOnlyClaim_refusesWrites() {
-    Assumptions.assumeTrue(
-        Program.command("unshare", "-rm", "true").run(BOUND).exitCode() == 0,
-        "needs mount namespaces");
+  void readOnlyClaim_refusesWrites_whereMountNamespacesAreAllowed() {
+    String flags = "root".equals(System.getProperty("user.name")) ? "-m" : "-rm";
+    boolean enforced = Program.command("unshare", flags, "true").run(BOUND).exitCode() == 0;
     claim("kept", "local");
     shell(
         "looker",
         "touch /kept/file 2> /dev/termination-log",
         ", 'volumeMounts': [{'name': 'kept', 'mountPath': '/kept', 'readOnly': true}]",
         volumes("kept"));
-    assertThat(message("looker")).contains("/kept/file");
-    assertThat(Json.text(pod("looker"), "status", "phase")).isEqualTo("Failed");
+    assertThat(message("looker").contains("/kept/file")).isEqualTo(enforced);
+    assertThat(Json.text(pod("looker"), "status", "phase"))
+        .isEqualTo(enforced ? "Failed" : "Succeeded");
   }
 
   @Test
