@@ -112,7 +112,8 @@ final class KvTest {
     assertThat(applied.outcomes())
         .containsExactly(
             new Outcome.PutDone(2, null),
-            new Outcome.Unreadable("unknown enum constant: 200, 32"),
+            new Outcome.Unreadable(
+                "unknown enum constant: 200, " + CommandCodec.Kind.values().length),
             new Outcome.PutDone(3, null));
     assertThat(kv.appliedIndex()).isEqualTo(3);
   }

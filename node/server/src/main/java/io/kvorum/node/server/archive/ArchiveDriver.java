@@ -31,6 +31,7 @@ public final class ArchiveDriver {
 
   private final Backend backend;
   private final PeerClocks clocks;
+  private final SteadyClock ownClock = new SteadyClock(System::currentTimeMillis, System::nanoTime);
   private int looksUntilNote;
   private boolean underWay;
 
@@ -85,7 +86,7 @@ public final class ArchiveDriver {
     var poll = new ClockPoll(membership);
     for (MemberId voter : membership.voters()) {
       if (voter.value() == backend.memberId()) {
-        poll.add(System.currentTimeMillis());
+        poll.add(ownClock.unixMillis());
       } else {
         var _ = clocks.unixMillisOf(voter).whenComplete((millis, _) -> poll.add(millis));
       }

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -114,10 +115,22 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
 
   @Override
   public CompletableFuture<Long> unixMillisOf(MemberId member) {
-    return call(
-        member.value(),
-        stub -> stub.readClock(ReadClockRequest.getDefaultInstance()),
-        ClockReading::getUnixMillis);
+    return call(member.value(), stub -> readClock(member, stub), ClockReading::getUnixMillis);
+  }
+
+  /// Drops the channel after a failure. Polls of a member that is down would drive it into a long
+  /// backoff, and if that member came back as the leader, lease renewals would fail meanwhile.
+  private ListenableFuture<ClockReading> readClock(MemberId member, PeerGrpc.PeerFutureStub stub) {
+    ListenableFuture<ClockReading> reply = stub.readClock(ReadClockRequest.getDefaultInstance());
+    reply.addListener(
+        () -> {
+          Line line = reply.state() == Future.State.SUCCESS ? null : lines.remove(member);
+          if (line != null) {
+            line.channel().shutdown();
+          }
+        },
+        raftStage.loop());
+    return reply;
   }
 
   /// Cancels calls to any former leader, which may hang. Otherwise a lease that is renewed through

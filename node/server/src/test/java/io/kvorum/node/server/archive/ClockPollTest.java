@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.Membership;
-import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -37,10 +37,27 @@ final class ClockPollTest {
     assertThat(time(NOW, null, null)).isEmpty();
   }
 
+  @Test
+  void ownClock_followsAJumpAheadAndItsCorrection_butNoJumpBack() {
+    var wall = new AtomicLong(NOW);
+    var nanos = new AtomicLong();
+    var clock = new SteadyClock(wall::get, nanos::get);
+    nanos.set(5_000_000);
+
+    wall.set(NOW + FAR);
+    assertThat(clock.unixMillis()).isEqualTo(NOW + FAR);
+    wall.set(NOW + 5);
+    assertThat(clock.unixMillis()).isEqualTo(NOW + 5);
+    wall.set(NOW - FAR);
+    assertThat(clock.unixMillis()).isEqualTo(NOW + 5);
+  }
+
   private static OptionalLong time(@Nullable Long... answers) {
     List<MemberId> voters = List.of(new MemberId(1), new MemberId(2), new MemberId(3));
     var poll = new ClockPoll(Membership.of(voters, List.of()));
-    Arrays.stream(answers).forEach(poll::add);
+    for (Long answer : answers) {
+      poll.add(answer);
+    }
     return poll.result().resultNow();
   }
 }
