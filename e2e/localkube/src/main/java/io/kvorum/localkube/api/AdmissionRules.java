@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.store.ObjectKey;
 import io.kvorum.localkube.store.ObjectStore;
-import io.kvorum.localkube.store.StoredObject;
+import io.kvorum.localkube.store.VersionedObject;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -62,7 +62,7 @@ final class AdmissionRules {
     if (!type.namespaced()) {
       return;
     }
-    Optional<StoredObject> found = store.get(new ObjectKey("namespaces", "", namespace));
+    Optional<VersionedObject> found = store.get(new ObjectKey("namespaces", "", namespace));
     if (found.isEmpty()) {
       throw ApiException.notFound(catalogue.builtin("namespaces"), namespace);
     }

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.json.PodJson;
 import io.kvorum.localkube.store.ObjectStore;
-import io.kvorum.localkube.store.StoredObject;
+import io.kvorum.localkube.store.VersionedObject;
 import io.kvorum.localkube.store.WriteResult;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -30,7 +30,7 @@ final class Deletion {
 
   Result delete(ObjectRef target, DeleteOptions options) {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      StoredObject live =
+      VersionedObject live =
           store
               .get(target.key())
               .orElseThrow(() -> ApiException.notFound(target.type(), target.name()));

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.store.ObjectChange;
 import io.kvorum.localkube.store.StoreWatch;
-import io.kvorum.localkube.store.StoredObject;
+import io.kvorum.localkube.store.VersionedObject;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -31,7 +31,7 @@ public final class ObjectWatch implements AutoCloseable {
       StoreWatch watch,
       ResourceType type,
       Selector selector,
-      List<StoredObject> present,
+      List<VersionedObject> present,
       long seen) {
     this.watch = watch;
     this.type = type;
@@ -77,8 +77,8 @@ public final class ObjectWatch implements AutoCloseable {
   }
 
   private @Nullable Event event(ObjectChange change) {
-    StoredObject before = fitting(change.before());
-    StoredObject after = fitting(change.after());
+    VersionedObject before = fitting(change.before());
+    VersionedObject after = fitting(change.after());
     if (after != null) {
       return new Event(before == null ? "ADDED" : "MODIFIED", show(after), change.version());
     }
@@ -90,11 +90,11 @@ public final class ObjectWatch implements AutoCloseable {
     return new Event("DELETED", last, change.version());
   }
 
-  private ObjectNode show(StoredObject stored) {
+  private ObjectNode show(VersionedObject stored) {
     return Conversion.show(stored.object(), type);
   }
 
-  private @Nullable StoredObject fitting(@Nullable StoredObject stored) {
+  private @Nullable VersionedObject fitting(@Nullable VersionedObject stored) {
     return stored != null && selector.selects(show(stored)) ? stored : null;
   }
 }

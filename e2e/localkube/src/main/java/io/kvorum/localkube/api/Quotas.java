@@ -7,7 +7,7 @@ import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.json.PodJson;
 import io.kvorum.localkube.schema.Quantity;
 import io.kvorum.localkube.store.ObjectStore;
-import io.kvorum.localkube.store.StoredObject;
+import io.kvorum.localkube.store.VersionedObject;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +28,7 @@ final class Quotas {
     if (!type.namespaced()) {
       return;
     }
-    for (StoredObject quota : store.list("resourcequotas", namespace).items()) {
+    for (VersionedObject quota : store.list("resourcequotas", namespace).items()) {
       for (Map.Entry<String, JsonNode> limit : Json.fields(quota.object(), "spec", "hard")) {
         String refusal =
             refusal(
@@ -49,13 +49,13 @@ final class Quotas {
       Map.Entry<String, JsonNode> limit,
       ResourceType type,
       ObjectNode object,
-      List<StoredObject> there) {
+      List<VersionedObject> there) {
     String resource = limit.getKey();
     List<JsonNode> asked = amounts(resource, type, object);
     BigDecimal more = sum(asked);
     BigDecimal used = BigDecimal.ZERO;
     boolean isNew = true;
-    for (StoredObject other : there) {
+    for (VersionedObject other : there) {
       BigDecimal taken = sum(amounts(resource, type, other.object()));
       used = used.add(taken);
       if (other.key().name().equals(Json.text(object, "metadata", "name"))) {

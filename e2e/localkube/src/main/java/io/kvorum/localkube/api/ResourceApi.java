@@ -6,7 +6,7 @@ import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.store.ObjectKey;
 import io.kvorum.localkube.store.ObjectStore;
 import io.kvorum.localkube.store.StoreWatch;
-import io.kvorum.localkube.store.StoredObject;
+import io.kvorum.localkube.store.VersionedObject;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -55,7 +55,7 @@ public final class ResourceApi {
   /// All objects of a type in a namespace, or in all namespaces for "". For controllers.
   public List<ObjectNode> all(ResourceType type, String namespace) {
     return store.list(type.storage(), namespace).items().stream()
-        .map(StoredObject::object)
+        .map(VersionedObject::object)
         .toList();
   }
 
@@ -77,13 +77,13 @@ public final class ResourceApi {
                     ApiException.expired(
                         "The provided continue parameter or version is too old to display a"
                             + " consistent list result."));
-    List<StoredObject> rest =
+    List<VersionedObject> rest =
         listing.items().stream()
             .filter(each -> from.isBefore(each.key()))
             .filter(each -> selector.selects(Conversion.show(each.object(), type)))
             .toList();
     boolean cut = limit > 0 && rest.size() > limit;
-    List<StoredObject> page = cut ? rest.subList(0, limit) : rest;
+    List<VersionedObject> page = cut ? rest.subList(0, limit) : rest;
     String next = cut ? Continuation.behind(page.getLast().key(), listing.version()) : "";
     return new Page(
         listing.version(),
@@ -131,7 +131,7 @@ public final class ResourceApi {
             key.resource().equals(type.storage())
                 && (namespace.isEmpty() || key.namespace().equals(namespace));
     long from = after;
-    List<StoredObject> present = List.of();
+    List<VersionedObject> present = List.of();
     if (after == 0) {
       ObjectStore.Listing listing = store.list(type.storage(), namespace);
       present =

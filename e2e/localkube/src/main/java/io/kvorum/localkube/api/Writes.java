@@ -15,7 +15,7 @@ import io.kvorum.localkube.schema.FieldError;
 import io.kvorum.localkube.schema.Pruning;
 import io.kvorum.localkube.store.ObjectKey;
 import io.kvorum.localkube.store.ObjectStore;
-import io.kvorum.localkube.store.StoredObject;
+import io.kvorum.localkube.store.VersionedObject;
 import io.kvorum.localkube.store.WriteResult;
 import java.util.List;
 import java.util.Optional;
@@ -194,7 +194,7 @@ final class Writes {
         Json.with(applied, "metadata").put("namespace", target.namespace());
       }
       Conversion.keep(applied, target.type(), target.type().storedVersion());
-      Optional<StoredObject> live = store.get(target.key());
+      Optional<VersionedObject> live = store.get(target.key());
       Optional<ObjectNode> done =
           live.isPresent()
               ? applyOn(live.get(), target, applied, apply.force(), options)
@@ -221,7 +221,7 @@ final class Writes {
   }
 
   private Optional<ObjectNode> applyOn(
-      StoredObject live,
+      VersionedObject live,
       ObjectRef target,
       ObjectNode applied,
       boolean force,
@@ -249,12 +249,12 @@ final class Writes {
 
   /// One attempt to change a live object. Returns empty after a concurrent change.
   private interface Attempt {
-    Optional<ObjectNode> on(StoredObject live);
+    Optional<ObjectNode> on(VersionedObject live);
   }
 
   private ObjectNode retrying(ObjectRef target, int attempts, Attempt attempt) {
     for (int i = 0; i < attempts; i++) {
-      StoredObject live =
+      VersionedObject live =
           store
               .get(target.key())
               .orElseThrow(() -> ApiException.notFound(target.type(), target.name()));
@@ -268,7 +268,7 @@ final class Writes {
 
   private Optional<ObjectNode> replace(
       ObjectRef target,
-      StoredObject live,
+      VersionedObject live,
       ObjectNode object,
       WriteOptions options,
       boolean applied) {
@@ -405,7 +405,7 @@ final class Writes {
   }
 
   /// Checks the UID and the resource version, if the body has them.
-  private static void checkPreconditions(ObjectNode body, StoredObject live, ObjectRef target) {
+  private static void checkPreconditions(ObjectNode body, VersionedObject live, ObjectRef target) {
     target.checkPrecondition("UID", Json.text(body, "metadata", "uid"), live.uid());
     String version = Json.text(body, "metadata", "resourceVersion");
     if (!version.isEmpty() && !version.equals(Long.toString(live.version()))) {

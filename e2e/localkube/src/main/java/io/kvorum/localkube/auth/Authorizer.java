@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.store.ObjectKey;
 import io.kvorum.localkube.store.ObjectStore;
-import io.kvorum.localkube.store.StoredObject;
+import io.kvorum.localkube.store.VersionedObject;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -97,13 +97,13 @@ public final class Authorizer {
     if (user.groups().contains("system:authenticated")) {
       AUTHENTICATED_RULES.forEach(rules::add);
     }
-    for (StoredObject binding : store.list("clusterrolebindings" + RBAC, "").items()) {
+    for (VersionedObject binding : store.list("clusterrolebindings" + RBAC, "").items()) {
       if (names(binding.object(), user, "")) {
         rules.addAll(role(binding.object(), ""));
       }
     }
     if (!namespace.isEmpty()) {
-      for (StoredObject binding : store.list("rolebindings" + RBAC, namespace).items()) {
+      for (VersionedObject binding : store.list("rolebindings" + RBAC, namespace).items()) {
         if (names(binding.object(), user, namespace)) {
           rules.addAll(role(binding.object(), namespace));
         }

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.store.ObjectKey;
 import io.kvorum.localkube.store.ObjectStore;
-import io.kvorum.localkube.store.StoredObject;
+import io.kvorum.localkube.store.VersionedObject;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -97,7 +97,7 @@ public final class BearerTokens {
     String uid = Json.text(bound, "serviceaccount", "uid");
     return store
         .get(new ObjectKey("serviceaccounts", namespace, name))
-        .map(StoredObject::uid)
+        .map(VersionedObject::uid)
         .filter(uid::equals)
         .map(_ -> UserInfo.serviceAccount(namespace, name));
   }

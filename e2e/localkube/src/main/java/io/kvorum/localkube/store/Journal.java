@@ -95,14 +95,14 @@ final class Journal implements AutoCloseable {
   }
 
   /// Replaces the file with a new one that holds only these objects.
-  void rewrite(Collection<StoredObject> objects, long version) {
+  void rewrite(Collection<VersionedObject> objects, long version) {
     Path fresh = file.resolveSibling(file.getFileName() + ".new");
     FileOutputStream old = out;
     try {
       out = new FileOutputStream(fresh.toFile());
       size = 0;
       write(line(new ObjectKey("", "", ""), version, null));
-      for (StoredObject each : objects) {
+      for (VersionedObject each : objects) {
         write(line(each.key(), each.version(), each.object()));
       }
       out.getFD().sync();

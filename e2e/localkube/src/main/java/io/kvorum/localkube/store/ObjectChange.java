@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 /// @param before the object before, or null when it was created
 /// @param after the object after, or null when it was deleted
 public record ObjectChange(
-    long version, @Nullable StoredObject before, @Nullable StoredObject after) {
+    long version, @Nullable VersionedObject before, @Nullable VersionedObject after) {
 
   public ObjectKey key() {
-    StoredObject either = after != null ? after : before;
+    VersionedObject either = after != null ? after : before;
     if (either == null) {
       throw new IllegalStateException("a change of nothing");
     }

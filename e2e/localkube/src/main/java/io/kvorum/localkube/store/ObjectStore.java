@@ -33,11 +33,11 @@ public final class ObjectStore implements AutoCloseable {
   private static final int REWRITE_FACTOR = 4;
 
   /// Objects at one version.
-  public record Listing(long version, List<StoredObject> items) {}
+  public record Listing(long version, List<VersionedObject> items) {}
 
   private final ReentrantLock lock = new ReentrantLock();
   private final ReentrantLock syncing = new ReentrantLock();
-  private final NavigableMap<ObjectKey, StoredObject> objects = new TreeMap<>();
+  private final NavigableMap<ObjectKey, VersionedObject> objects = new TreeMap<>();
   private final Deque<ObjectChange> history = new ArrayDeque<>();
   private final List<StoreWatch> watches = new CopyOnWriteArrayList<>();
   private final Journal journal;
@@ -63,7 +63,7 @@ public final class ObjectStore implements AutoCloseable {
     if (object == null) {
       objects.remove(key);
     } else {
-      objects.put(key, new StoredObject(key, at, object));
+      objects.put(key, new VersionedObject(key, at, object));
     }
     version = Math.max(version, at);
   }
@@ -77,7 +77,7 @@ public final class ObjectStore implements AutoCloseable {
     }
   }
 
-  public Optional<StoredObject> get(ObjectKey key) {
+  public Optional<VersionedObject> get(ObjectKey key) {
     lock.lock();
     try {
       return Optional.ofNullable(objects.get(key));
@@ -103,7 +103,7 @@ public final class ObjectStore implements AutoCloseable {
       if (earlier < forgotten) {
         return Optional.empty();
       }
-      NavigableMap<ObjectKey, StoredObject> then = new TreeMap<>();
+      NavigableMap<ObjectKey, VersionedObject> then = new TreeMap<>();
       range(objects, resource, namespace).forEach(each -> then.put(each.key(), each));
       for (Iterator<ObjectChange> i = history.descendingIterator(); i.hasNext(); ) {
         ObjectChange change = i.next();
@@ -118,7 +118,7 @@ public final class ObjectStore implements AutoCloseable {
     }
   }
 
-  private static void undo(NavigableMap<ObjectKey, StoredObject> objects, ObjectChange change) {
+  private static void undo(NavigableMap<ObjectKey, VersionedObject> objects, ObjectChange change) {
     if (change.before() == null) {
       objects.remove(change.key());
     } else {
@@ -126,8 +126,8 @@ public final class ObjectStore implements AutoCloseable {
     }
   }
 
-  private static Collection<StoredObject> range(
-      NavigableMap<ObjectKey, StoredObject> objects, String resource, String namespace) {
+  private static Collection<VersionedObject> range(
+      NavigableMap<ObjectKey, VersionedObject> objects, String resource, String namespace) {
     ObjectKey from = new ObjectKey(resource, namespace, "");
     ObjectKey to =
         namespace.isEmpty()
@@ -152,10 +152,10 @@ public final class ObjectStore implements AutoCloseable {
   }
 
   private WriteResult write(ObjectKey key, long expected, @Nullable ObjectNode object) {
-    StoredObject shown;
+    VersionedObject shown;
     lock.lock();
     try {
-      StoredObject before = objects.get(key);
+      VersionedObject before = objects.get(key);
       if ((before == null ? 0 : before.version()) != expected) {
         return new WriteResult.Stale();
       }
@@ -167,10 +167,10 @@ public final class ObjectStore implements AutoCloseable {
     return new WriteResult.Done(shown);
   }
 
-  private StoredObject commit(
-      ObjectKey key, @Nullable StoredObject before, @Nullable ObjectNode object) {
+  private VersionedObject commit(
+      ObjectKey key, @Nullable VersionedObject before, @Nullable ObjectNode object) {
     long next = version + 1;
-    StoredObject shown = stamped(key, next, object, before);
+    VersionedObject shown = stamped(key, next, object, before);
     journal.append(key, next, object);
     version = next;
     if (object == null) {
@@ -184,14 +184,14 @@ public final class ObjectStore implements AutoCloseable {
   }
 
   /// The state after the write. For a deletion, the last state with the version of the deletion.
-  private static StoredObject stamped(
-      ObjectKey key, long next, @Nullable ObjectNode object, @Nullable StoredObject before) {
+  private static VersionedObject stamped(
+      ObjectKey key, long next, @Nullable ObjectNode object, @Nullable VersionedObject before) {
     ObjectNode state = object;
     if (state == null) {
       state = before == null ? Json.object() : before.object().deepCopy();
     }
     Json.with(state, "metadata").put("resourceVersion", Long.toString(next));
-    return new StoredObject(key, next, state);
+    return new VersionedObject(key, next, state);
   }
 
   private void publish(ObjectChange change) {

@@ -4,7 +4,7 @@ package io.kvorum.localkube.store;
 public sealed interface WriteResult {
 
   /// The write succeeded and is on disk.
-  record Done(StoredObject stored) implements WriteResult {}
+  record Done(VersionedObject stored) implements WriteResult {}
 
   /// A conflict: the object already exists, is gone, or has another version.
   record Stale() implements WriteResult {}

@@ -8,7 +8,7 @@ import io.kvorum.localkube.json.Json;
 /// @param key its key in the store
 /// @param version the resourceVersion of this version
 /// @param object shared, so copy it before changing it
-public record StoredObject(ObjectKey key, long version, ObjectNode object) {
+public record VersionedObject(ObjectKey key, long version, ObjectNode object) {
 
   public String uid() {
     return Json.text(object, "metadata", "uid");
