@@ -58,6 +58,248 @@ spec:
           spec:
             description: Desired state of the cluster.
             properties:
+              bootstrap:
+                description: 'The data that a new cluster starts with. It is ignored
+                  once the cluster is bootstrapped. Default: none.'
+                properties:
+                  restore:
+                    description: Starts the cluster from a backup.
+                    properties:
+                      at:
+                        description: 'The state to restore. Default: that of backupRef,
+                          or the newest in the destination.'
+                        properties:
+                          revision:
+                            description: The revision to restore.
+                            minimum: 1.0
+                            type: integer
+                          time:
+                            description: The time to restore, such as 2026-12-24T18:00:00Z.
+                            maxLength: 40
+                            pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$
+                            type: string
+                        type: object
+                        x-kubernetes-validations:
+                        - message: 'spec.bootstrap.restore.at: set exactly one of
+                            revision and time'
+                          rule: has(self.revision) != has(self.time)
+                      backupRef:
+                        description: A StoreBackup in the same namespace.
+                        properties:
+                          name:
+                            description: Name of the StoreBackup.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      bumpRevision:
+                        description: 'Raises the revision by this much and marks it
+                          compacted, so that watchers start anew. Use 1000000000 behind
+                          a kube-apiserver. Default: 0.'
+                        maximum: 1.0E15
+                        minimum: 0.0
+                        type: integer
+                      clusterID:
+                        description: ID of the cluster whose backups to use. It is
+                          needed if the destination holds several.
+                        maxLength: 16
+                        pattern: ^[0-9a-f]{1,16}$
+                        type: string
+                      destination:
+                        description: Where the backups are. No object of the old cluster
+                          is needed.
+                        properties:
+                          s3:
+                            description: A bucket of any store with the S3 API.
+                            properties:
+                              bucket:
+                                description: Name of the bucket. It must exist.
+                                maxLength: 255
+                                minLength: 3
+                                pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                                type: string
+                              caSecretRef:
+                                description: 'Secret whose key ca.crt holds the CA
+                                  of the endpoint. Default: the public CAs.'
+                                properties:
+                                  name:
+                                    description: Name of the Secret.
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                required:
+                                - name
+                                type: object
+                              credentialsSecretRef:
+                                description: 'Secret with the keys AWS_ACCESS_KEY_ID
+                                  and AWS_SECRET_ACCESS_KEY. Default: the identity
+                                  of job.serviceAccountName.'
+                                properties:
+                                  name:
+                                    description: Name of the Secret.
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                required:
+                                - name
+                                type: object
+                              endpoint:
+                                description: 'URL of the S3 API, such as https://minio.example.org:9000.
+                                  Default: AWS.'
+                                maxLength: 512
+                                pattern: ^https?://[\]\[A-Za-z0-9_.:-]+(/[A-Za-z0-9_./-]*)?$
+                                type: string
+                              kmsKeyID:
+                                description: 'ID, alias or ARN of the KMS key that
+                                  encrypts the objects. Default: the bucket''s setting.'
+                                maxLength: 2048
+                                pattern: ^[A-Za-z0-9][A-Za-z0-9_:/.-]*$
+                                type: string
+                              pathStyle:
+                                description: If true, the bucket is named in the URL's
+                                  path and not in its host, as MinIO and Ceph usually
+                                  need.
+                                type: boolean
+                              prefix:
+                                description: 'Folder in the bucket, such as prod/orders.
+                                  Default: the top of the bucket.'
+                                maxLength: 512
+                                pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
+                                type: string
+                              region:
+                                description: Region of the bucket. Most stores other
+                                  than AWS need none.
+                                maxLength: 64
+                                pattern: ^[A-Za-z0-9][A-Za-z0-9_-]*$
+                                type: string
+                            required:
+                            - bucket
+                            type: object
+                          volume:
+                            description: A folder on a PersistentVolumeClaim.
+                            properties:
+                              claimName:
+                                description: Name of a PersistentVolumeClaim in the
+                                  same namespace.
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                type: string
+                              subPath:
+                                description: 'Folder on the volume. Default: its top.'
+                                maxLength: 512
+                                pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
+                                type: string
+                            required:
+                            - claimName
+                            type: object
+                        type: object
+                        x-kubernetes-validations:
+                        - message: 'destination: set exactly one of s3 and volume'
+                          rule: has(self.s3) != has(self.volume)
+                      file:
+                        description: Path of one file in the destination that etcd
+                          or Kvorum saved, such as nightly/snapshot.db.
+                        maxLength: 512
+                        minLength: 1
+                        pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
+                        type: string
+                      job:
+                        description: 'Customizes the Job that restores. Default: as
+                          in backupRef.'
+                        properties:
+                          activeDeadlineSeconds:
+                            description: 'Seconds after which an unfinished Job fails.
+                              Default: 7200.'
+                            maximum: 604800.0
+                            minimum: 1.0
+                            type: integer
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            description: Annotations to add to the Pod. Keys that
+                              start with kvorum.io/ are ignored.
+                            maxProperties: 64
+                            type: object
+                          image:
+                            description: 'Kvorum''s store image, with tag or digest.
+                              Default: the members'' image; for upstream etcd, the
+                              store image of the operator''s version.'
+                            maxLength: 512
+                            pattern: ^[a-z0-9][A-Za-z0-9._:/@-]*$
+                            type: string
+                          labels:
+                            additionalProperties:
+                              type: string
+                            description: Labels to add to the Pod. Keys that start
+                              with kvorum.io/ are ignored.
+                            maxProperties: 64
+                            type: object
+                          resources:
+                            description: 'CPU and memory of the Pod. Default: requests
+                              of 100m and 256Mi, and no limits.'
+                            properties:
+                              claims:
+                                items:
+                                  properties:
+                                    name:
+                                      type: string
+                                    request:
+                                      type: string
+                                  type: object
+                                type: array
+                              limits:
+                                additionalProperties:
+                                  anyOf:
+                                  - type: integer
+                                  - type: string
+                                  x-kubernetes-int-or-string: true
+                                type: object
+                              requests:
+                                additionalProperties:
+                                  anyOf:
+                                  - type: integer
+                                  - type: string
+                                  x-kubernetes-int-or-string: true
+                                type: object
+                            type: object
+                          serviceAccountName:
+                            description: ServiceAccount of the Pod. Set it to reach
+                              a bucket with the Pod's identity.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                          workVolume:
+                            description: 'A temporary volume for the Job''s files.
+                              It needs three times the size of the database. Default:
+                              an emptyDir on the node.'
+                            properties:
+                              size:
+                                description: Size of the volume, such as 20Gi.
+                                maxLength: 32
+                                pattern: ^[1-9][0-9]{0,8}(Ki|Mi|Gi|k|M|G)?$
+                                type: string
+                              storageClassName:
+                                description: 'StorageClass of the volume. Default:
+                                  the default StorageClass.'
+                                maxLength: 253
+                                type: string
+                            required:
+                            - size
+                            type: object
+                        type: object
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'spec.bootstrap.restore: set exactly one of backupRef
+                        and destination'
+                      rule: has(self.backupRef) != has(self.destination)
+                    - message: 'spec.bootstrap.restore: clusterID and file need destination'
+                      rule: has(self.destination) || !(has(self.clusterID) || has(self.file))
+                    - message: 'spec.bootstrap.restore: a file is restored as it is,
+                        without clusterID or at'
+                      rule: '!has(self.file) || !(has(self.clusterID) || has(self.at))'
+                type: object
               config:
                 description: Configuration of the store. Most fields correspond to
                   etcd flags.
@@ -1011,7 +1253,8 @@ spec:
                   bootstrapped again.
                 type: boolean
               clusterID:
-                description: Cluster ID in hexadecimal. It never changes.
+                description: Cluster ID in hexadecimal. Only a recovery from a lost
+                  quorum changes it.
                 type: string
               clusterToken:
                 description: Value of --initial-cluster-token for the members.
@@ -1019,7 +1262,8 @@ spec:
               conditions:
                 description: Ready, Reconciling, Stalled, Available, QuorumHealthy,
                   Progressing, Degraded, MembersUpToDate, ClusterIDConsistent, AlarmsClear,
-                  OperatorReachesMembers, SpecAccepted, CertificatesReady, SurvivesZoneLoss.
+                  OperatorReachesMembers, SpecAccepted, CertificatesReady, SurvivesZoneLoss,
+                  DataLossPossible.
                 items:
                   properties:
                     lastTransitionTime:
@@ -1041,9 +1285,67 @@ spec:
                   use. It never decreases. You can roll spec.version back to any version
                   that supports this level. Not set for upstream etcd.
                 type: integer
+              highestRevision:
+                description: Highest revision that the operator has seen. It is set
+                  only while there is no quorum.
+                type: integer
               lastOperationID:
                 description: Sequence number of the latest operation.
                 type: integer
+              lastRecovery:
+                description: The latest completed recovery from a lost quorum.
+                properties:
+                  data:
+                    description: What was kept.
+                    properties:
+                      clusterID:
+                        description: ID of the new cluster, in hexadecimal.
+                        type: string
+                      revision:
+                        description: Revision of the data, before bumpRevision was
+                          added.
+                        type: integer
+                      seconds:
+                        description: Seconds that the restore took.
+                        type: number
+                      source:
+                        description: Where the data came from.
+                        type: string
+                      time:
+                        description: Time at which the store had that revision, if
+                          it is known.
+                        type: string
+                    type: object
+                  formerClusterID:
+                    description: Cluster ID before the recovery.
+                    type: string
+                  highestRevision:
+                    description: Highest revision of the old cluster that the operator
+                      or a backup has seen.
+                    type: integer
+                  member:
+                    description: The first member of the new cluster.
+                    type: string
+                  message:
+                    description: Why the recovery is undone.
+                    type: string
+                  operationUID:
+                    description: UID of the StoreOperation.
+                    type: string
+                  peerURL:
+                    description: Peer URL of that member.
+                    type: string
+                  reason:
+                    description: Why the recovery is undone, in one word.
+                    type: string
+                  stage:
+                    description: Stopping, Copying, Starting, Undoing, Switching (it
+                      cannot be undone any more), Done or Acknowledged.
+                    type: string
+                  survivor:
+                    description: The member whose data is kept.
+                    type: string
+                type: object
               lastReplacement:
                 description: The latest replacement of a failed member.
                 properties:
@@ -1117,8 +1419,8 @@ spec:
                     type: integer
                   kind:
                     description: BootstrapCluster, TakeUpVolumes (start from the volumes
-                      of a previous cluster), AddMember, RemoveMember, ReplaceMember
-                      or UpdateMember (restart with a new Pod spec).
+                      of a previous cluster), RecoverQuorum, AddMember, RemoveMember,
+                      ReplaceMember or UpdateMember (restart with a new Pod spec).
                     type: string
                   message:
                     description: What the operator is doing or waiting for now.
@@ -1135,7 +1437,7 @@ spec:
                 type: object
               phase:
                 description: Pending, Bootstrapping, Running, Scaling, Updating, Repairing,
-                  QuorumLost, Unreachable, Hibernated or Paused.
+                  QuorumLost, Recovering, Unreachable, Hibernated or Paused.
                 type: string
               quorum:
                 description: Number of voting members that must be available for a
@@ -1144,10 +1446,114 @@ spec:
               readyReplicas:
                 description: Number of voting members that respond and have a leader.
                 type: integer
+              recovery:
+                description: The recovery from a lost quorum that is in progress.
+                properties:
+                  data:
+                    description: What was kept.
+                    properties:
+                      clusterID:
+                        description: ID of the new cluster, in hexadecimal.
+                        type: string
+                      revision:
+                        description: Revision of the data, before bumpRevision was
+                          added.
+                        type: integer
+                      seconds:
+                        description: Seconds that the restore took.
+                        type: number
+                      source:
+                        description: Where the data came from.
+                        type: string
+                      time:
+                        description: Time at which the store had that revision, if
+                          it is known.
+                        type: string
+                    type: object
+                  formerClusterID:
+                    description: Cluster ID before the recovery.
+                    type: string
+                  highestRevision:
+                    description: Highest revision of the old cluster that the operator
+                      or a backup has seen.
+                    type: integer
+                  member:
+                    description: The first member of the new cluster.
+                    type: string
+                  message:
+                    description: Why the recovery is undone.
+                    type: string
+                  operationUID:
+                    description: UID of the StoreOperation.
+                    type: string
+                  peerURL:
+                    description: Peer URL of that member.
+                    type: string
+                  reason:
+                    description: Why the recovery is undone, in one word.
+                    type: string
+                  stage:
+                    description: Stopping, Copying, Starting, Undoing, Switching (it
+                      cannot be undone any more), Done or Acknowledged.
+                    type: string
+                  survivor:
+                    description: The member whose data is kept.
+                    type: string
+                type: object
               replicas:
                 description: Number of members, including learners and members that
                   are down.
                 type: integer
+              restore:
+                description: Progress and result of spec.bootstrap.restore.
+                properties:
+                  data:
+                    description: What was restored.
+                    properties:
+                      clusterID:
+                        description: ID of the new cluster, in hexadecimal.
+                        type: string
+                      revision:
+                        description: Revision of the data, before bumpRevision was
+                          added.
+                        type: integer
+                      seconds:
+                        description: Seconds that the restore took.
+                        type: number
+                      source:
+                        description: Where the data came from.
+                        type: string
+                      time:
+                        description: Time at which the store had that revision, if
+                          it is known.
+                        type: string
+                    type: object
+                  failure:
+                    description: The latest failure, until a Job has succeeded.
+                    properties:
+                      count:
+                        description: Number of Jobs that failed in a row.
+                        type: integer
+                      jobUID:
+                        description: UID of the Job.
+                        type: string
+                      message:
+                        description: What is wrong, and what to do.
+                        type: string
+                      reason:
+                        description: Reason in one word, such as AccessDenied or Damaged.
+                        type: string
+                      time:
+                        description: Time of the failure.
+                        type: string
+                    type: object
+                  member:
+                    description: The first member, whose volume is filled.
+                    type: string
+                  settings:
+                    description: 'Internal: hash of the settings of the restore.'
+                    type: string
+                type: object
               selector:
                 description: Label selector of the members' Pods.
                 type: string

@@ -39,8 +39,8 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: A StoreOperation asks the operator to move the leader or replace
-          a member, once. Delete it to cancel it.
+        description: A StoreOperation asks the operator to move the leader, replace
+          a member or recover from a lost quorum, once. Delete it to cancel it.
         properties:
           spec:
             description: The action to perform. It cannot be changed.
@@ -68,6 +68,214 @@ spec:
                     minLength: 1
                     type: string
                 type: object
+              recoverQuorum:
+                description: Parameters for type RecoverQuorum.
+                properties:
+                  bumpRevision:
+                    description: 'Raises the revision by this much and marks it compacted,
+                      so that no revision is used twice. 0 turns that off. Default:
+                      1000000000.'
+                    maximum: 1.0E15
+                    minimum: 0.0
+                    type: integer
+                  confirmClusterID:
+                    description: The StoreCluster's status.clusterID. It confirms
+                      that writes the survivor lacks may be lost.
+                    maxLength: 16
+                    pattern: ^[0-9a-f]{1,16}$
+                    type: string
+                  job:
+                    description: 'Customizes the Job that copies the data. Default:
+                      as in the schedule whose destination is used.'
+                    properties:
+                      activeDeadlineSeconds:
+                        description: 'Seconds after which an unfinished Job fails.
+                          Default: 7200.'
+                        maximum: 604800.0
+                        minimum: 1.0
+                        type: integer
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: Annotations to add to the Pod. Keys that start
+                          with kvorum.io/ are ignored.
+                        maxProperties: 64
+                        type: object
+                      image:
+                        description: 'Kvorum''s store image, with tag or digest. Default:
+                          the members'' image; for upstream etcd, the store image
+                          of the operator''s version.'
+                        maxLength: 512
+                        pattern: ^[a-z0-9][A-Za-z0-9._:/@-]*$
+                        type: string
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: Labels to add to the Pod. Keys that start with
+                          kvorum.io/ are ignored.
+                        maxProperties: 64
+                        type: object
+                      resources:
+                        description: 'CPU and memory of the Pod. Default: requests
+                          of 100m and 256Mi, and no limits.'
+                        properties:
+                          claims:
+                            items:
+                              properties:
+                                name:
+                                  type: string
+                                request:
+                                  type: string
+                              type: object
+                            type: array
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              x-kubernetes-int-or-string: true
+                            type: object
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              x-kubernetes-int-or-string: true
+                            type: object
+                        type: object
+                      serviceAccountName:
+                        description: ServiceAccount of the Pod. Set it to reach a
+                          bucket with the Pod's identity.
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        type: string
+                      workVolume:
+                        description: 'A temporary volume for the Job''s files. It
+                          needs three times the size of the database. Default: an
+                          emptyDir on the node.'
+                        properties:
+                          size:
+                            description: Size of the volume, such as 20Gi.
+                            maxLength: 32
+                            pattern: ^[1-9][0-9]{0,8}(Ki|Mi|Gi|k|M|G)?$
+                            type: string
+                          storageClassName:
+                            description: 'StorageClass of the volume. Default: the
+                              default StorageClass.'
+                            maxLength: 253
+                            type: string
+                        required:
+                        - size
+                        type: object
+                    type: object
+                  saveTo:
+                    description: 'Where the survivor''s data is saved first. Default:
+                      the destination of the cluster''s StoreBackupSchedule, if it
+                      has one.'
+                    properties:
+                      s3:
+                        description: A bucket of any store with the S3 API.
+                        properties:
+                          bucket:
+                            description: Name of the bucket. It must exist.
+                            maxLength: 255
+                            minLength: 3
+                            pattern: ^[A-Za-z0-9][A-Za-z0-9_.-]*$
+                            type: string
+                          caSecretRef:
+                            description: 'Secret whose key ca.crt holds the CA of
+                              the endpoint. Default: the public CAs.'
+                            properties:
+                              name:
+                                description: Name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - name
+                            type: object
+                          credentialsSecretRef:
+                            description: 'Secret with the keys AWS_ACCESS_KEY_ID and
+                              AWS_SECRET_ACCESS_KEY. Default: the identity of job.serviceAccountName.'
+                            properties:
+                              name:
+                                description: Name of the Secret.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                            required:
+                            - name
+                            type: object
+                          endpoint:
+                            description: 'URL of the S3 API, such as https://minio.example.org:9000.
+                              Default: AWS.'
+                            maxLength: 512
+                            pattern: ^https?://[\]\[A-Za-z0-9_.:-]+(/[A-Za-z0-9_./-]*)?$
+                            type: string
+                          kmsKeyID:
+                            description: 'ID, alias or ARN of the KMS key that encrypts
+                              the objects. Default: the bucket''s setting.'
+                            maxLength: 2048
+                            pattern: ^[A-Za-z0-9][A-Za-z0-9_:/.-]*$
+                            type: string
+                          pathStyle:
+                            description: If true, the bucket is named in the URL's
+                              path and not in its host, as MinIO and Ceph usually
+                              need.
+                            type: boolean
+                          prefix:
+                            description: 'Folder in the bucket, such as prod/orders.
+                              Default: the top of the bucket.'
+                            maxLength: 512
+                            pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
+                            type: string
+                          region:
+                            description: Region of the bucket. Most stores other than
+                              AWS need none.
+                            maxLength: 64
+                            pattern: ^[A-Za-z0-9][A-Za-z0-9_-]*$
+                            type: string
+                        required:
+                        - bucket
+                        type: object
+                      volume:
+                        description: A folder on a PersistentVolumeClaim.
+                        properties:
+                          claimName:
+                            description: Name of a PersistentVolumeClaim in the same
+                              namespace.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                          subPath:
+                            description: 'Folder on the volume. Default: its top.'
+                            maxLength: 512
+                            pattern: ^([A-Za-z0-9_][A-Za-z0-9_.=-]*(/[A-Za-z0-9_][A-Za-z0-9_.=-]*)*/?)?$
+                            type: string
+                        required:
+                        - claimName
+                        type: object
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'destination: set exactly one of s3 and volume'
+                      rule: has(self.s3) != has(self.volume)
+                  skipSave:
+                    description: If true, the survivor's data is not saved to the
+                      schedule's destination. Its volume is kept in any case.
+                    type: boolean
+                  survivor:
+                    description: Name of the member whose data the cluster continues
+                      with.
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                required:
+                - confirmClusterID
+                - survivor
+                type: object
+                x-kubernetes-validations:
+                - message: 'spec.recoverQuorum: set at most one of saveTo and skipSave'
+                  rule: '!(has(self.saveTo) && has(self.skipSave))'
               replaceMember:
                 description: Parameters for type ReplaceMember.
                 properties:
@@ -88,9 +296,10 @@ spec:
               type:
                 description: MoveLeader transfers leadership to another voting member.
                   ReplaceMember replaces a voting member with a new member on a new
-                  volume.
+                  volume. RecoverQuorum starts a cluster that has lost its quorum
+                  anew, from the data of one member.
                 maxLength: 32
-                pattern: ^(MoveLeader|ReplaceMember)$
+                pattern: ^(MoveLeader|ReplaceMember|RecoverQuorum)$
                 type: string
             required:
             - clusterRef
@@ -105,6 +314,9 @@ spec:
               rule: (self.type == 'ReplaceMember') == has(self.replaceMember)
             - message: 'spec.moveLeader: allowed only when type is MoveLeader'
               rule: self.type == 'MoveLeader' || !has(self.moveLeader)
+            - message: 'spec.recoverQuorum: required when type is RecoverQuorum, and
+                not allowed otherwise'
+              rule: (self.type == 'RecoverQuorum') == has(self.recoverQuorum)
           status:
             description: Progress of the operation.
             properties:
@@ -132,7 +344,8 @@ spec:
                   type: object
                 type: array
               member:
-                description: Name of the new leader, or of the member being replaced.
+                description: Name of the new leader, of the member being replaced,
+                  or of the survivor.
                 type: string
               memberID:
                 description: ID of that member, in hexadecimal.

@@ -14,7 +14,7 @@ public record OperationStatus(
     @JsonPropertyDescription("Sequence number of the operation.") @Nullable Long id,
     @JsonPropertyDescription(
             "BootstrapCluster, TakeUpVolumes (start from the volumes of a previous"
-                + " cluster), AddMember, RemoveMember, ReplaceMember or UpdateMember (restart"
+                + " cluster), RecoverQuorum, AddMember, RemoveMember, ReplaceMember or UpdateMember (restart"
                 + " with a new Pod spec).")
         @Nullable String kind,
     @JsonPropertyDescription("Name of the member that the operation changes.")

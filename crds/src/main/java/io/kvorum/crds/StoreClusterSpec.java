@@ -58,4 +58,7 @@ public record StoreClusterSpec(
                 + " not wait for a window. Default: any time.")
         @Nullable List<MaintenanceWindowSpec> maintenanceWindows,
     @JsonPropertyDescription("Customizes the Service that clients connect to.")
-        @Nullable ServiceSpec service) {}
+        @Nullable ServiceSpec service,
+    @JsonPropertyDescription(
+            "The data that a new cluster starts with. It is ignored once the cluster is bootstrapped. Default: none.")
+        @Nullable BootstrapSpec bootstrap) {}

@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The observed state of a cluster. Some fields are also the operator's persistent state:
-/// `bootstrapped`, `clusterID`, `lastSerial`, `operation`, `lastOperationID`, `lastReplacement` and
-/// `acceptedPod`.
+/// `bootstrapped`, `clusterID`, `lastSerial`, `operation`, `lastOperationID`, `lastReplacement`,
+/// `acceptedPod`, `restore`, `recovery`, `lastRecovery` and `highestRevision`.
 @JsonClassDescription("State of the cluster, as last observed by the operator.")
 @JsonIgnoreProperties(ignoreUnknown = true)
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -21,7 +21,7 @@ public record StoreClusterStatus(
         @Nullable Long observedGeneration,
     @JsonPropertyDescription(
             "Pending, Bootstrapping, Running, Scaling, Updating, Repairing, QuorumLost,"
-                + " Unreachable, Hibernated or Paused.")
+                + " Recovering, Unreachable, Hibernated or Paused.")
         @Nullable String phase,
     @StatusReplicas
         @JsonPropertyDescription("Number of members, including learners and members that are down.")
@@ -35,7 +35,8 @@ public record StoreClusterStatus(
         @Nullable Integer quorum,
     @LabelSelector @JsonPropertyDescription("Label selector of the members' Pods.")
         @Nullable String selector,
-    @JsonPropertyDescription("Cluster ID in hexadecimal. It never changes.")
+    @JsonPropertyDescription(
+            "Cluster ID in hexadecimal. Only a recovery from a lost quorum changes it.")
         @Nullable String clusterID,
     @JsonPropertyDescription("Value of --initial-cluster-token for the members.")
         @Nullable String clusterToken,
@@ -59,7 +60,7 @@ public record StoreClusterStatus(
     @JsonPropertyDescription(
             "Ready, Reconciling, Stalled, Available, QuorumHealthy, Progressing, Degraded,"
                 + " MembersUpToDate, ClusterIDConsistent, AlarmsClear, OperatorReachesMembers,"
-                + " SpecAccepted, CertificatesReady, SurvivesZoneLoss.")
+                + " SpecAccepted, CertificatesReady, SurvivesZoneLoss, DataLossPossible.")
         @Nullable List<Condition> conditions,
     @JsonPropertyDescription(
             "Overall health in one word: Healthy, Working (a change is in progress),"
@@ -81,10 +82,19 @@ public record StoreClusterStatus(
             "Version of the protocol and data format that all members use. It never"
                 + " decreases. You can roll spec.version back to any version that supports this"
                 + " level. Not set for upstream etcd.")
-        @Nullable Integer featureLevel) {
+        @Nullable Integer featureLevel,
+    @JsonPropertyDescription("Progress and result of spec.bootstrap.restore.")
+        @Nullable RestoreStatus restore,
+    @JsonPropertyDescription("The recovery from a lost quorum that is in progress.")
+        @Nullable RecoveryStatus recovery,
+    @JsonPropertyDescription("The latest completed recovery from a lost quorum.")
+        @Nullable RecoveryStatus lastRecovery,
+    @JsonPropertyDescription(
+            "Highest revision that the operator has seen. It is set only while there is no quorum.")
+        @Nullable Long highestRevision) {
 
   public static final StoreClusterStatus EMPTY =
       new StoreClusterStatus(
           null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
-          null, null, null, null, null, null, null, null, null);
+          null, null, null, null, null, null, null, null, null, null, null, null, null);
 }

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 public record StoreOperationStatus(
     @JsonPropertyDescription("Pending, Running, Succeeded or Failed. The last two are final.")
         @Nullable String phase,
-    @JsonPropertyDescription("Name of the new leader, or of the member being replaced.")
+    @JsonPropertyDescription(
+            "Name of the new leader, of the member being replaced, or of the survivor.")
         @Nullable String member,
     @JsonPropertyDescription("ID of that member, in hexadecimal.") @Nullable String memberID,
     @JsonPropertyDescription("Time at which the operation reached the front of the queue.")

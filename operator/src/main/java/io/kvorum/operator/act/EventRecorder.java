@@ -24,7 +24,8 @@ public final class EventRecorder {
   private static final Logger LOG = LoggerFactory.getLogger(EventRecorder.class);
 
   /// The conditions that report a problem when they are true.
-  private static final Set<String> PROBLEM_CONDITIONS = Set.of("Stalled", "Degraded");
+  private static final Set<String> PROBLEM_CONDITIONS =
+      Set.of("Stalled", "Degraded", "DataLossPossible");
 
   private final KubernetesClient client;
   private final String identity;

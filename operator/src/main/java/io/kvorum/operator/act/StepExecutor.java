@@ -80,18 +80,22 @@ public final class StepExecutor {
   /// Reads from the API server, because the cache may not show yet that the cluster has
   /// bootstrapped.
   private boolean isUpToDate(ClusterSettings settings, ClusterView view) {
-    StoreCluster there =
-        client
-            .resources(StoreCluster.class)
-            .inNamespace(settings.naming().namespace())
-            .withName(settings.naming().cluster())
-            .get();
+    StoreCluster there = cluster(settings);
     return there != null
         && StatusMapper.clusterRecord(there.getStatus()).equals(view.observed().clusterRecord());
   }
 
+  private @Nullable StoreCluster cluster(ClusterSettings settings) {
+    return client
+        .resources(StoreCluster.class)
+        .inNamespace(settings.naming().namespace())
+        .withName(settings.naming().cluster())
+        .get();
+  }
+
   private StepOutcome write(ClusterSettings settings, ClusterView view, Step step) {
     String namespace = settings.naming().namespace();
+    var rescue = new RescueSteps(client, settings);
     return switch (step) {
       case Step.ApplySupport support -> apply(settings, support);
       case Step.Inherit _ -> ownership.inherit(settings);
@@ -105,9 +109,15 @@ public final class StepExecutor {
       case Step.GrowVolume(var name, var bytes, var _) -> grow(namespace, name, bytes);
       case Step.DeleteVolume(var name, var uid, var _) ->
           delete(client.persistentVolumeClaims().inNamespace(namespace).withName(name), name, uid);
-      case Step.CreatePod pod -> createPod(settings, pod);
+      case Step.CreatePod pod -> createPod(settings, view, pod);
       case Step.DeletePod delete -> delete(namespace, delete);
       case Step.LabelPod label -> label(namespace, label);
+      case Step.CreateJob create -> rescue.create(create);
+      case Step.DeleteJob delete -> rescue.delete(delete);
+      case Step.CreateFencedVolume(var volume) -> rescue.createFenced(volume);
+      case Step.CreateFencedPod(var pod) -> rescue.createFenced(pod);
+      case Step.FencePod fence -> rescue.fence(fence);
+      case Step.RetireVolume retire -> rescue.retire(retire);
       case Step.AddLearner add -> announce(settings, view, add);
       case Step.Promote(var _, var id, var _) ->
           onStore(view, null, endpoint -> stores.promote(endpoint, id));
@@ -157,7 +167,15 @@ public final class StepExecutor {
             .formatted(object.getKind(), object.getMetadata().getName()));
   }
 
-  private StepOutcome createPod(ClusterSettings settings, Step.CreatePod step) {
+  /// A step that was decided before a recovery must not start a member of the old cluster.
+  private StepOutcome createPod(ClusterSettings settings, ClusterView view, Step.CreatePod step) {
+    StoreCluster there = cluster(settings);
+    if (there != null
+        && !StatusMapper.clusterRecord(there.getStatus())
+            .origin()
+            .equals(view.observed().clusterRecord().origin())) {
+      return new StepOutcome.NotMade("a restore or recovery has moved on in the meantime");
+    }
     String fault = PodTemplate.fault(settings);
     return fault.isEmpty()
         ? create(settings, ClusterObjects.pod(settings, step))
@@ -264,7 +282,7 @@ public final class StepExecutor {
         client.pods().inNamespace(namespace).withName(label.member()).patch(merge(), patch));
   }
 
-  private static PatchContext merge() {
+  static PatchContext merge() {
     return new PatchContext.Builder()
         .withPatchType(PatchType.JSON_MERGE)
         .withFieldManager(FIELD_MANAGER)

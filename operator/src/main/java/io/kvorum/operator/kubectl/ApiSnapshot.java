@@ -105,7 +105,8 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
         seen.clusterId(),
         seen.leftovers(),
         ObservedState.Refused.NOTHING,
-        seen.requests());
+        seen.requests(),
+        seen.rescue());
   }
 
   /// Notes on what could not be checked with the caller's permissions.
@@ -160,7 +161,8 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
                     member.version(),
                     0,
                     0,
-                    List.of())));
+                    List.of(),
+                    0)));
       }
     }
     List<MemberListEntry> list =

@@ -12,6 +12,7 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -26,9 +27,11 @@ import picocli.CommandLine.TypeConversionException;
 abstract class OperationCommand implements Callable<Integer> {
 
   /// Keeps a finished operation long enough to inspect it the next day.
-  private static final int TTL_SECONDS = 24 * 60 * 60;
+  static final int TTL_SECONDS = 24 * 60 * 60;
 
-  @Mixin private final OutputOption output = new OutputOption();
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(15);
+
+  @Mixin final OutputOption output = new OutputOption();
 
   @Option(
       names = "--wait",
@@ -43,10 +46,10 @@ abstract class OperationCommand implements Callable<Integer> {
       paramLabel = "DURATION",
       converter = Span.class,
       description = "How long to wait, such as 90s or 1h. Default: 15m.")
-  Duration timeout = Duration.ofMinutes(15);
+  @Nullable Duration timeout;
 
   final PluginClient api;
-  private final PrintWriter out;
+  final PrintWriter out;
 
   OperationCommand(PluginClient api, PrintWriter out) {
     this.api = api;
@@ -89,6 +92,7 @@ abstract class OperationCommand implements Callable<Integer> {
               OperationRequest.Type.MOVE_LEADER.text(),
               new StoreOperationSpec.MoveLeader(to),
               null,
+              null,
               TTL_SECONDS));
     }
   }
@@ -120,6 +124,7 @@ abstract class OperationCommand implements Callable<Integer> {
               OperationRequest.Type.REPLACE_MEMBER.text(),
               null,
               new StoreOperationSpec.ReplaceMember(member),
+              null,
               TTL_SECONDS));
     }
   }
@@ -147,12 +152,19 @@ abstract class OperationCommand implements Callable<Integer> {
 
   /// Checks the member's name first, so that a typo does not leave a failed operation behind.
   static StoreOperationSpec.ClusterRef reference(StoreCluster cluster, @Nullable String member) {
+    if (member != null) {
+      requireMember(cluster, member);
+    }
+    return new StoreOperationSpec.ClusterRef(PluginClient.name(cluster));
+  }
+
+  static void requireMember(StoreCluster cluster, String member) {
     List<String> members =
         StatusView.members(cluster.getStatus()).stream()
             .map(MemberStatus::name)
             .map(StatusView::cell)
             .toList();
-    if (member != null && !members.contains(member)) {
+    if (!members.contains(member)) {
       throw new PluginException(
           "StoreCluster %s has no member %s%s"
               .formatted(
@@ -160,7 +172,6 @@ abstract class OperationCommand implements Callable<Integer> {
                   member,
                   members.isEmpty() ? "" : "; its members are " + String.join(", ", members)));
     }
-    return new StoreOperationSpec.ClusterRef(PluginClient.name(cluster));
   }
 
   int ask(String verb, StoreOperationSpec spec) throws InterruptedException {
@@ -186,7 +197,7 @@ abstract class OperationCommand implements Callable<Integer> {
   }
 
   private StoreOperation follow(StoreOperation created) throws InterruptedException {
-    Instant limit = Instant.now().plus(timeout);
+    Instant limit = Instant.now().plus(Objects.requireNonNullElse(timeout, DEFAULT_TIMEOUT));
     OperationRequest.Progress shown = OperationRequest.Progress.NONE;
     while (Instant.now().isBefore(limit)) {
       StoreOperation operation = api.client().resource(created).get();

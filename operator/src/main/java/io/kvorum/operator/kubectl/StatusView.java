@@ -99,16 +99,28 @@ public record StatusView(
                   PluginClient.name(cluster),
                   Math.max(1, members(status).size()),
                   inNamespace(cluster));
-      case "Down" ->
-          stall.equals("DataLost")
-              ? "restore a backup; do not delete the remaining volumes"
-              : "bring back the Pods or nodes of the members that are down; do not delete any volume";
+      case "Down" -> nextWithoutQuorum(cluster, status, stall);
       case "Degraded" ->
-          "wait for the operator to repair it" + replace.map(", or run "::concat).orElse("");
+          holds(status, "Degraded", "True")
+                  .filter(each -> "Held".equals(each.getReason()))
+                  .isPresent()
+              ? "release the held member when you are done"
+              : "wait for the operator to repair it" + replace.map(", or run "::concat).orElse("");
       default ->
           "fix the problem below"
               + replace.filter(_ -> isManual(cluster, stall)).map(", or run "::concat).orElse("");
     };
+  }
+
+  private static String nextWithoutQuorum(
+      StoreCluster cluster, StoreClusterStatus status, String stall) {
+    if (status.recovery() != null) {
+      return stall.isEmpty() ? "wait for the recovery to finish" : "fix the problem below";
+    }
+    return stall.equals("DataLost")
+        ? "run kubectl kvorum recover %s%s; do not delete the remaining volumes"
+            .formatted(PluginClient.name(cluster), inNamespace(cluster))
+        : "bring back the Pods or nodes of the members that are down; do not delete any volume";
   }
 
   /// Whether a member is down and the failure policy forbids replacing it automatically.
@@ -133,6 +145,9 @@ public record StatusView(
         Stream.of(
             trouble.or(() -> holds(status, "Ready", "False").filter(_ -> work.isEmpty())),
             work,
+            holds(status, "QuorumHealthy", "False")
+                .filter(_ -> "Down".equals(status.verdict()) && status.recovery() == null),
+            holds(status, "DataLossPossible", "True"),
             holds(status, "OperatorReachesMembers", "False"),
             holds(status, "SpecAccepted", "False"),
             holds(status, "CertificatesReady", "False"),

@@ -21,6 +21,7 @@ import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.ObservedState.BootstrapState;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.ReadResult;
+import io.kvorum.operator.plan.RecoveryRecord;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
@@ -54,6 +55,7 @@ public final class Observer {
   private final MemberStatusSource store;
   private final AppliedObjects applied;
   private final PodDryRun trial;
+  private final RescueObserver rescue;
   private final Clock clock;
 
   public Observer(
@@ -68,6 +70,7 @@ public final class Observer {
     this.applied = applied;
 
     this.trial = new PodDryRun(client);
+    this.rescue = new RescueObserver(client);
     this.clock = clock;
   }
 
@@ -80,7 +83,8 @@ public final class Observer {
     Naming naming = settings.naming();
     ClusterRecord clusterRecord = StatusMapper.clusterRecord(cluster.getStatus());
     Map<String, StoreMember> records = records(settings);
-    Map<String, Pod> pods = pods(settings);
+    RecoveryRecord recovery = clusterRecord.origin().recovery();
+    Map<String, Pod> pods = pods(settings, recovery != null);
     MemberStatusSource.Answers answers = store.ask(settings, clusterRecord, records.values(), pods);
     Map<String, StatusOutcome> statuses = answers.statuses();
     Map<String, PersistentVolumeClaim> volumes = volumes(naming);
@@ -112,15 +116,52 @@ public final class Observer {
                     ? trial.refusal(settings, settings.desired(), pods.values(), now)
                     : encryption.refusal(),
                 refused),
-            OperationMapper.requests(caches.operations(naming.namespace(), naming.cluster())));
+            OperationMapper.requests(caches.operations(naming.namespace(), naming.cluster())),
+            rescue.observe(
+                cluster,
+                recovery == null ? null : candidate(settings, recovery),
+                statuses.values(),
+                now));
     return new ClusterView(
         observed, details(pods, statuses, now), answers.endpoints(), records, encryption);
   }
 
-  private Map<String, Pod> pods(ClusterSettings settings) {
+  /// Drops what is remembered of a deleted StoreCluster.
+  public void forget(String uid) {
+    rescue.forget(uid);
+  }
+
+  /// A recovery's new member is in no cache, and is not asked for its status.
+  private ObservedMember candidate(ClusterSettings settings, RecoveryRecord recovery) {
+    Naming naming = settings.naming();
+    String name = recovery.member();
+    StoreMember record =
+        ClusterObjects.record(
+            settings,
+            new Step.CreateRecord(
+                name, naming.serial(name).orElse(0), true, recovery.peerUrl(), ""));
+    Pod pod = client.pods().inNamespace(naming.namespace()).withName(name).get();
+    return member(
+        record,
+        podState(settings, pod != null && ClusterObjects.isOwn(settings, pod) ? pod : null),
+        volume(settings, record, null),
+        new MemberHealth.Silent("it was not asked"));
+  }
+
+  /// A recovery must not miss a Pod that the cache does not show yet.
+  private Map<String, Pod> pods(ClusterSettings settings, boolean uncached) {
     Naming naming = settings.naming();
     Map<String, Pod> pods = new TreeMap<>();
-    for (Pod pod : caches.pods(naming.namespace(), naming.cluster())) {
+    List<Pod> labelled =
+        uncached
+            ? client
+                .pods()
+                .inNamespace(naming.namespace())
+                .withLabel(Labels.CLUSTER, naming.cluster())
+                .list()
+                .getItems()
+            : caches.pods(naming.namespace(), naming.cluster());
+    for (Pod pod : labelled) {
       if (Labels.areOf(settings, pod.getMetadata().getLabels())) {
         pods.put(pod.getMetadata().getName(), pod);
       }

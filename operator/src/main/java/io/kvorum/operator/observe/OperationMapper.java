@@ -41,10 +41,7 @@ public final class OperationMapper {
 
   private static Optional<OperationRequest> request(StoreOperation operation) {
     StoreOperationSpec spec = operation.getSpec();
-    String member =
-        spec.replaceMember() != null
-            ? spec.replaceMember().member()
-            : spec.moveLeader() == null ? null : spec.moveLeader().to();
+
     String started = operation.getStatus() == null ? null : operation.getStatus().startedAt();
     return Stream.of(OperationRequest.Type.values())
         .filter(type -> type.text().equals(spec.type()))
@@ -54,9 +51,20 @@ public final class OperationMapper {
                 operation.getMetadata().getName(),
                 operation.getMetadata().getUid(),
                 type,
-                text(member),
+                text(member(spec)),
                 progress(operation),
-                started == null ? null : Instant.parse(started)));
+                started == null ? null : Instant.parse(started),
+                spec.recoverQuorum() == null ? "" : text(spec.recoverQuorum().confirmClusterID())));
+  }
+
+  private static @Nullable String member(StoreOperationSpec spec) {
+    if (spec.recoverQuorum() != null) {
+      return spec.recoverQuorum().survivor();
+    }
+    if (spec.replaceMember() != null) {
+      return spec.replaceMember().member();
+    }
+    return spec.moveLeader() == null ? null : spec.moveLeader().to();
   }
 
   public static Progress progress(StoreOperation operation) {

@@ -55,13 +55,22 @@ final class PodMapper {
         phase(pod),
         ready,
         PodRevision.identity(settings, pod),
-        Role.VOTER.text().equals(label(pod, Labels.ROLE)) ? Role.VOTER : Role.LEARNER,
+        role(pod),
         nodeState(pod, node, knowsNodes),
         trouble(pod, now),
         ready ? 0 : container(pod).map(ContainerStatus::getRestartCount).orElse(0),
         exitCode(pod),
         initialPeerUrls(pod),
         node.map(each -> label(each, PodTemplate.ZONE)).orElse(""));
+  }
+
+  /// A held Pod is known by what it runs, because its label may have been edited.
+  private static Role role(Pod pod) {
+    if (pod.getSpec() != null
+        && pod.getSpec().getContainers().stream().anyMatch(PodTemplate::isHeld)) {
+      return Role.HELD;
+    }
+    return Role.VOTER.text().equals(label(pod, Labels.ROLE)) ? Role.VOTER : Role.LEARNER;
   }
 
   private static Set<String> initialPeerUrls(Pod pod) {

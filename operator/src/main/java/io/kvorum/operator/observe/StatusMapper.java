@@ -26,7 +26,8 @@ public final class StatusMapper {
         Objects.requireNonNullElse(status.lastSerial(), 0),
         operation(status.operation()),
         replacement(status.lastReplacement()),
-        Objects.requireNonNullElse(status.lastOperationID(), 0L));
+        Objects.requireNonNullElse(status.lastOperationID(), 0L),
+        OriginMapper.origin(status));
   }
 
   private static ClusterRecord.@Nullable Operation operation(@Nullable OperationStatus text) {

@@ -43,8 +43,10 @@ final class AdoptionRules {
               new Step.Wait(
                   ("PersistentVolumeClaims %s hold data of a previous cluster with this name;"
                           + " set spec.storage.existingVolumes to Adopt to use the data, or to Ignore to"
-                          + " start empty")
-                      .formatted(String.join(", ", volumes))));
+                          + " %s")
+                      .formatted(
+                          String.join(", ", volumes),
+                          RestoreRules.applies(s) ? "restore the backup" : "start empty")));
       case ADOPT -> Optional.of(adopt(s, earlier, volumes));
     };
   }

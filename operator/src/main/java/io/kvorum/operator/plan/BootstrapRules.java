@@ -18,9 +18,15 @@ final class BootstrapRules {
               "Kubernetes refused the peer Service or the bootstrap ConfigMap, which the"
                   + " first member needs"));
     }
+    Optional<Stall> obstacle = RestoreRules.obstacle(s);
+    if (obstacle.isPresent()) {
+      return Optional.of(new Step.Wait(obstacle.get().why()));
+    }
     Optional<ObservedMember> seed =
         s.observed().members().stream().filter(ObservedMember::seed).findFirst();
-    return Optional.of(seed.map(member -> start(s, member)).orElseGet(() -> announce(s)));
+    return Optional.of(
+        seed.map(member -> RestoreRules.assign(s, member).orElseGet(() -> start(s, member)))
+            .orElseGet(() -> announce(s)));
   }
 
   /// The first member's StoreMember fixes its peer URL. So it is not created while the Pod would be
@@ -68,19 +74,24 @@ final class BootstrapRules {
       return startAgain(
           s, seed, "its unbound PersistentVolumeClaim does not match spec.storage.size");
     }
+    return RestoreRules.fill(s, seed).orElseGet(() -> run(s, seed));
+  }
+
+  private static Step run(Situation s, ObservedMember seed) {
+    Step.StartsAs startsAs =
+        RestoreRules.applies(s) ? Step.StartsAs.EXISTING : Step.StartsAs.TOLD_BY_CONFIG_MAP;
     return switch (seed.pod()) {
       case PodState.Absent() when !s.observed().refused().pod().isEmpty() ->
           new Step.Wait(s.observed().refused().pod());
       case PodState.Absent() ->
-          RepairRules.createPod(
-              s, seed, Step.StartsAs.TOLD_BY_CONFIG_MAP, "it is the first member of the cluster");
+          RepairRules.createPod(s, seed, startsAs, "it is the first member of the cluster");
       case PodState.Present pod -> await(s, seed, pod);
     };
   }
 
   /// Restarts the bootstrap. The cluster has not been reported as bootstrapped, so deleting the
   /// first volume loses nothing.
-  private static Step startAgain(Situation s, ObservedMember seed, String why) {
+  static Step startAgain(Situation s, ObservedMember seed, String why) {
     if (s.operation().isPresent()) {
       return new Step.SaveClusterRecord(s.clusterRecord().finished(), seed.name() + ": " + why);
     }

@@ -114,7 +114,8 @@ final class ClusterModel {
         new ObservedState.Leftovers(
             List.copyOf(strays), left.volumes(), left.highestSerial(), left.earlier()),
         start.refused(),
-        List.copyOf(requests));
+        List.copyOf(requests),
+        start.rescue());
   }
 
   Forecast.Entry entry(Step step) {
@@ -156,6 +157,7 @@ final class ClusterModel {
   private static boolean isStarting(Part part, PodState.Present pod) {
     return part.health instanceof MemberHealth.Silent
         && !pod.ready()
+        && pod.role() != PodState.Role.HELD
         && pod.restarts() == 0
         && pod.trouble() == PodState.Trouble.NONE;
   }
@@ -187,7 +189,15 @@ final class ClusterModel {
         leader = move.to();
         elect();
       }
-      case Step.Inherit _, Step.Wait _, Step.Done _ ->
+      case Step.Inherit _,
+          Step.CreateJob _,
+          Step.DeleteJob _,
+          Step.CreateFencedVolume _,
+          Step.CreateFencedPod _,
+          Step.FencePod _,
+          Step.RetireVolume _,
+          Step.Wait _,
+          Step.Done _ ->
           throw new IllegalArgumentException("cannot be rehearsed: " + step);
     }
   }
@@ -250,7 +260,8 @@ final class ClusterModel {
   /// Starts a Pod. Its member runs only if it is in the member list.
   private void startPod(Part part, String template, PodState.Role role, Set<String> peers) {
     PodState.Present broken = part.broken();
-    Optional<MemberListEntry> entry = listed(part).filter(_ -> broken == null);
+    Optional<MemberListEntry> entry =
+        listed(part).filter(_ -> broken == null && role != PodState.Role.HELD);
     part.pod =
         new PodState.Present(
             part.first.name(),

@@ -14,11 +14,20 @@ public final class DataSafety {
   /// exist.
   static Optional<String> objection(Situation s, Step step) {
     return step.deletedCopy()
+        .filter(member -> !isPartOfRecovery(s, step))
         .filter(member -> !othersHoldTheData(s, member) && mayHoldData(s, member))
         .map(member ->
             ("cannot delete the volume of %s until a quorum of other members is known to"
                     + " have the data")
                 .formatted(member));
+  }
+
+  /// A recovery stops Pods without a quorum, and may discard the copy that it has made itself. It
+  /// checks for itself that no sound copy goes with a Pod.
+  private static boolean isPartOfRecovery(Situation s, Step step) {
+    RecoveryRecord recovery = s.origin().recovery();
+    return recovery != null
+        && (step instanceof Step.DeletePod || step.member().equals(recovery.member()));
   }
 
   private static boolean othersHoldTheData(Situation s, String member) {

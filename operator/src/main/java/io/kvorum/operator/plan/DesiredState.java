@@ -6,7 +6,8 @@ import java.util.List;
 /// The spec as the planner needs it, with all defaults applied.
 ///
 /// `templates` are the hashes of the desired Pod, one for each peer URL scheme. `maxLearners` is
-/// how many learners the store accepts at a time.
+/// how many learners the store accepts at a time. `restore` is the hash of the settings of
+/// `spec.bootstrap.restore`, and empty without one.
 public record DesiredState(
     Naming naming,
     int replicas,
@@ -18,7 +19,9 @@ public record DesiredState(
     Retention retention,
     ExistingVolumes existingVolumes,
     List<MaintenanceWindow> maintenanceWindows,
-    FailurePolicy failurePolicy) {
+    FailurePolicy failurePolicy,
+    String restore,
+    boolean upstreamEtcd) {
 
   /// What to do with volumes that exist before the cluster does.
   public enum ExistingVolumes {

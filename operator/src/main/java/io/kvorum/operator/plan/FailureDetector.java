@@ -3,6 +3,7 @@ package io.kvorum.operator.plan;
 import io.kvorum.operator.plan.PodState.NodeState;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /// Decides whether an unhealthy member is recovering, has failed, or has lost its data.
@@ -29,8 +30,12 @@ final class FailureDetector {
   /// The Pod templates of the members that respond. They are known to work.
   private final List<String> provenTemplates;
 
-  FailureDetector(DesiredState desired, List<ObservedMember> members) {
+  private final Predicate<ObservedMember> held;
+
+  FailureDetector(
+      DesiredState desired, List<ObservedMember> members, Predicate<ObservedMember> held) {
     this.desired = desired;
+    this.held = held;
     this.provenTemplates =
         members.stream()
             .filter(ObservedMember::answers)
@@ -42,6 +47,10 @@ final class FailureDetector {
   }
 
   MemberDiagnosis of(ObservedMember member) {
+    if (held.test(member)) {
+      return new MemberDiagnosis.NeverReplaced(
+          "it is held, and is not replaced until it is released");
+    }
     return switch (member.health()) {
       case MemberHealth.WrongCluster(var id) when runs(member) ->
           new MemberDiagnosis.DataGone("it reports a different cluster ID: " + id);

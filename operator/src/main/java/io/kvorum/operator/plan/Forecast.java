@@ -50,7 +50,11 @@ public record Forecast(List<Entry> entries, End end, String why) {
     var cluster = new ClusterModel(desired, observed);
     var entries = new ArrayList<Entry>();
     for (int pass = 0; pass < MOST_PASSES; pass++) {
-      Step step = Planner.next(desired, cluster.observe()).step();
+      ObservedState state = cluster.observe();
+      if (state.clusterRecord().origin().recovery() != null) {
+        return new Forecast(entries, End.UNKNOWN, "the cluster is being recovered");
+      }
+      Step step = Planner.next(desired, state).step();
       if (takesOverData(step)) {
         return new Forecast(entries, End.UNKNOWN, step.reason());
       }
@@ -73,6 +77,9 @@ public record Forecast(List<Entry> entries, End end, String why) {
 
   private static boolean takesOverData(Step step) {
     return step instanceof Step.Inherit
+        || step instanceof Step.CreateJob
+        || step instanceof Step.DeleteJob
+        || step instanceof Step.RetireVolume
         || (step instanceof Step.CreateRecord create
             && create.reason().equals(AdoptionRules.VOLUME_EXISTS));
   }

@@ -24,6 +24,10 @@ final class MembershipRules {
       return Optional.empty();
     }
     ListedMember victim = victim(s, own);
+    if (s.isHeld(victim.member())) {
+      return Optional.of(
+          new Step.Wait(victim.name() + " is held, and is not removed until it is released"));
+    }
     String reason =
         count(s)
             + (victim.healthy() ? "" : "; " + s.diagnose(victim).why())
@@ -105,7 +109,7 @@ final class MembershipRules {
   /// its replacement to start. Next is one whose replacement has begun.
   static Optional<Step> replaceFailed(Situation s) {
     return s.ownVoters().stream()
-        .filter(listed -> !listed.healthy() && due(s, listed))
+        .filter(listed -> !listed.healthy() && !s.isHeld(listed.member()) && due(s, listed))
         .min(
             Comparator.comparing(
                     (ListedMember listed) -> s.diagnose(listed) instanceof MemberDiagnosis.Failed)

@@ -13,6 +13,11 @@ public record Naming(String cluster, String namespace) {
     return cluster + "-" + serial;
   }
 
+  /// The Job that fills a new member's volume.
+  public static String restoreJob(String member) {
+    return member + "-restore";
+  }
+
   public String peerService() {
     return cluster + "-peer";
   }

@@ -32,6 +32,11 @@ public record ObservedMember(
     return answers() && !seesLeader() && !isReady();
   }
 
+  /// Whether its Pod runs without the store.
+  public boolean isHeld() {
+    return pod instanceof PodState.Present there && there.role() == PodState.Role.HELD;
+  }
+
   public boolean seesLeader() {
     return health instanceof MemberHealth.Up up && !up.leaderId().isEmpty();
   }

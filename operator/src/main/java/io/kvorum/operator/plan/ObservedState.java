@@ -23,7 +23,8 @@ public record ObservedState(
     String clusterId,
     Leftovers leftovers,
     Refused refused,
-    List<OperationRequest> requests) {
+    List<OperationRequest> requests,
+    RescueState rescue) {
 
   /// The volumes that have no StoreMember, from this cluster and from previous ones.
   public List<String> existingVolumes() {

@@ -7,18 +7,21 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param member the member that its spec names; empty if the operator chooses
 /// @param startedAt when it reached the front of the queue; null before that
+/// @param confirmedClusterId the cluster ID that a recovery names; empty for the other types
 public record OperationRequest(
     String name,
     String uid,
     Type type,
     String member,
     Progress progress,
-    @Nullable Instant startedAt) {
+    @Nullable Instant startedAt,
+    String confirmedClusterId) {
 
   /// The requested action.
   public enum Type {
     MOVE_LEADER("MoveLeader"),
-    REPLACE_MEMBER("ReplaceMember");
+    REPLACE_MEMBER("ReplaceMember"),
+    RECOVER_QUORUM("RecoverQuorum");
 
     private final String text;
 
@@ -73,7 +76,8 @@ public record OperationRequest(
   /// The request after this progress was saved.
   public OperationRequest at(Progress next, Instant now) {
     boolean starts = startedAt == null && next.phase() != Phase.QUEUED;
-    return new OperationRequest(name, uid, type, member, next, starts ? now : startedAt);
+    return new OperationRequest(
+        name, uid, type, member, next, starts ? now : startedAt, confirmedClusterId);
   }
 
   boolean runs() {

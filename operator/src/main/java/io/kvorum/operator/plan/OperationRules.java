@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /// A running operation adds one goal to the spec: the member with this ID is the leader, or is
 /// removed. The planner works towards it with its usual rules, and the operation succeeds when the
 /// goal is observed. No list of steps is stored, so the operator may crash and the operation may be
-/// deleted at any point.
+/// deleted at any point. Only a recovery has stages; see [RecoveryRequests].
 final class OperationRules {
 
   /// How long an operation waits for an unhealthy cluster. An election or a restart takes less.
@@ -46,13 +46,18 @@ final class OperationRules {
               .to(Phase.RUNNING, "Paused", "the operation resumes when spec.paused is false")
           : failed(request, "Paused", "the cluster is paused; set its spec.paused to false first");
     }
+    return RecoveryRequests.superseded(s, request)
+        .orElseGet(() ->
+            switch (request.type()) {
+              case MOVE_LEADER -> request.runs() ? followMove(s, request) : queue(s, request);
+              case REPLACE_MEMBER ->
+                  request.runs() ? followReplacement(s, request) : queue(s, request);
+              case RECOVER_QUORUM -> RecoveryRequests.progress(s, request);
+            });
+  }
+
+  private static Progress queue(Situation s, OperationRequest request) {
     OperationRequest first = s.request().orElseThrow();
-    if (request.runs()) {
-      return switch (request.type()) {
-        case MOVE_LEADER -> followMove(s, request);
-        case REPLACE_MEMBER -> followReplacement(s, request);
-      };
-    }
     return request.equals(first)
         ? admit(s, request)
         : request
@@ -99,16 +104,18 @@ final class OperationRules {
           "Learner",
           listed.name() + " is still a learner; only a voter can lead or be replaced");
     }
+    if (s.isHeld(listed.member())) {
+      return failed(request, "Held", listed.name() + " is held; release it first");
+    }
     List<ListedMember> unhealthy = s.voters().stream().filter(voter -> !voter.healthy()).toList();
-    String obstacle =
-        switch (request.type()) {
-          case MOVE_LEADER ->
-              listed.healthy() ? "" : listed.name() + " is unhealthy and cannot become the leader";
-          case REPLACE_MEMBER ->
-              !listed.healthy() || unhealthy.isEmpty()
-                  ? ""
-                  : healthyAndNot(listed.name(), unhealthy.getFirst());
-        };
+    String obstacle = "";
+    if (request.type() == OperationRequest.Type.MOVE_LEADER && !listed.healthy()) {
+      obstacle = listed.name() + " is unhealthy and cannot become the leader";
+    } else if (request.type() == OperationRequest.Type.REPLACE_MEMBER
+        && listed.healthy()
+        && !unhealthy.isEmpty()) {
+      obstacle = healthyAndNot(listed.name(), unhealthy.getFirst());
+    }
     return obstacle.isEmpty()
         ? running(request, listed.name(), listed.entry().id())
         : waitOrFail(s, request, "MemberUnhealthy", obstacle);
@@ -116,10 +123,9 @@ final class OperationRules {
 
   private static Progress running(OperationRequest request, String member, String id) {
     String message =
-        switch (request.type()) {
-          case MOVE_LEADER -> "transferring leadership to " + member;
-          case REPLACE_MEMBER -> "a new member is replacing " + member;
-        };
+        request.type() == OperationRequest.Type.MOVE_LEADER
+            ? "transferring leadership to " + member
+            : "a new member is replacing " + member;
     return new Progress(Phase.RUNNING, "Running", message, member, id);
   }
 

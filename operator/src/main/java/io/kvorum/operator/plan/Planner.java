@@ -11,9 +11,10 @@ import java.util.stream.Stream;
 /// Chooses the next step for a cluster. The first rule that returns a step wins.
 ///
 /// 1. A cluster that is not bootstrapped deals with what a previous cluster of its name left.
-/// 2. `REPAIRS` need no quorum and often restore it. A repair that is blocked is skipped, so that
+/// 2. A recovery from a lost quorum suspends all other rules about members.
+/// 3. `REPAIRS` need no quorum and often restore it. A repair that is blocked is skipped, so that
 ///    it does not hold up the others.
-/// 3. `CHANGES` bootstrap the cluster, change its membership and restart members. All but the first
+/// 4. `CHANGES` bootstrap the cluster, change its membership and restart members. All but the first
 ///    need the member list and a quorum of healthy voters.
 ///
 /// A membership change is planned only if a quorum of healthy voters exists before and after it.
@@ -28,8 +29,13 @@ public final class Planner {
           RecordRules::cleanUp,
           AdoptionRules::adoptVolumes,
           OperationRules::answer,
+          RecoveryRules::acknowledge,
           RepairRules::hibernate,
+          HoldRules::restart,
           RepairRules::inPlace);
+
+  private static final List<Function<Situation, Stream<Step>>> DURING_RECOVERY =
+      List.of(Planner::supports, OperationRules::answer);
 
   private static final List<Function<Situation, Optional<Step>>> CHANGES =
       List.of(
@@ -66,12 +72,15 @@ public final class Planner {
               .findFirst();
       return new Decision(answer.orElse(instead.get()), List.copyOf(objections));
     }
+    Optional<Step> recovery = RecoveryRules.next(situation);
     Step step =
-        REPAIRS.stream()
-            .flatMap(rule -> rule.apply(situation))
-            .filter(repair -> isPossible(situation, repair, objections))
-            .findFirst()
-            .orElseGet(() -> change(situation, objections));
+        (recovery.isPresent() ? DURING_RECOVERY : REPAIRS)
+            .stream()
+                .flatMap(rule -> rule.apply(situation))
+                .filter(repair -> isPossible(situation, repair, objections))
+                .findFirst()
+                .or(() -> recovery.map(next -> orWait(situation, next, objections)))
+                .orElseGet(() -> change(situation, objections));
     return new Decision(step, List.copyOf(objections));
   }
 
@@ -81,13 +90,15 @@ public final class Planner {
     return why.isEmpty();
   }
 
+  private static Step orWait(Situation s, Step step, List<Decision.Objection> objections) {
+    return isPossible(s, step, objections) ? step : new Step.Wait(objections.getLast().why());
+  }
+
   private static Step change(Situation s, List<Decision.Objection> objections) {
     for (Function<Situation, Optional<Step>> rule : CHANGES) {
       Optional<Step> step = rule.apply(s);
       if (step.isPresent()) {
-        return isPossible(s, step.get(), objections)
-            ? step.get()
-            : new Step.Wait(objections.getLast().why());
+        return orWait(s, step.get(), objections);
       }
     }
     return objections.isEmpty()

@@ -1,5 +1,6 @@
 package io.kvorum.operator.plan;
 
+import java.util.Locale;
 import java.util.OptionalInt;
 import java.util.Set;
 
@@ -38,10 +39,12 @@ public sealed interface PodState {
   /// The role in the Pod's label, which decides whether it receives client traffic.
   enum Role {
     LEARNER,
-    VOTER;
+    VOTER,
+    /// The Pod has the member's volume, but does not run the store.
+    HELD;
 
     public String text() {
-      return this == VOTER ? "voter" : "learner";
+      return name().toLowerCase(Locale.ROOT);
     }
   }
 

@@ -28,7 +28,7 @@ final class RecordRules {
         .flatMap(member -> remember(s, member));
   }
 
-  private static Stream<Step> remember(Situation s, ObservedMember member) {
+  static Stream<Step> remember(Situation s, ObservedMember member) {
     StoreMemberRecord learned = learned(s, member);
     return learned.equals(member.record())
         ? Stream.empty()

@@ -91,6 +91,9 @@ final class RepairRules {
     if (pod.phase() == PodState.Phase.FINISHED) {
       return delete(member, pod, "the Pod has terminated and will be recreated");
     }
+    if (member.isHeld()) {
+      return Optional.empty();
+    }
     boolean down = !member.answers() && !pod.ready();
     if (down && s.renewable(member, pod)) {
       return delete(member, pod, "it is down; retrying with the current Pod spec");
@@ -157,12 +160,13 @@ final class RepairRules {
         listed == null
             ? member.seed() || member.record().phase().votes()
             : !listed.entry().learner();
+    PodState.Role role = votes ? PodState.Role.VOTER : PodState.Role.LEARNER;
     return new Step.CreatePod(
         member.name(),
         startsAs,
         initialCluster(s, member),
         s.schemeOf(member),
-        votes ? PodState.Role.VOTER : PodState.Role.LEARNER,
+        s.wantsHeld(member) ? PodState.Role.HELD : role,
         votes ? "" : predecessor(s, member),
         reason);
   }

@@ -211,7 +211,7 @@ final class Situation {
   }
 
   FailureDetector failureDetector() {
-    return new FailureDetector(desired, observed.members());
+    return new FailureDetector(desired, observed.members(), this::isHeld);
   }
 
   /// Why the voter is unhealthy, and whether it may be replaced.
@@ -267,6 +267,33 @@ final class Situation {
         && observed.supports().bootstrapState() == ObservedState.BootstrapState.EXISTING;
   }
 
+  DataOrigin origin() {
+    return clusterRecord().origin();
+  }
+
+  RestoreJobState job() {
+    return observed.rescue().job();
+  }
+
+  /// Deletes the Job that fills this member's volume, or waits until it is gone.
+  Step deleteJob(String member, String reason) {
+    return job() instanceof RestoreJobState.Present
+        ? new Step.DeleteJob(member, reason)
+        : new Step.Wait("Job " + Naming.restoreJob(member) + " is being deleted");
+  }
+
+  /// Whether the member's next Pod is to run without the store.
+  boolean wantsHeld(ObservedMember member) {
+    return observed.rescue().holds().contains(member.name())
+        && member.record().phase().votes()
+        && !desired.upstreamEtcd();
+  }
+
+  /// Whether the member is held, or is about to be.
+  boolean isHeld(@Nullable ObservedMember member) {
+    return member != null && (member.isHeld() || wantsHeld(member));
+  }
+
   Optional<ClusterRecord.Operation> operation() {
     return Optional.ofNullable(clusterRecord().operation());
   }
@@ -303,7 +330,7 @@ final class Situation {
         kind.text() + " begins: " + reason);
   }
 
-  Step createVolume(ObservedMember member) {
+  Step.CreateVolume createVolume(ObservedMember member) {
     return new Step.CreateVolume(
         member.name(), newVolumeBytes(), schemeOf(member), "a new member needs a volume");
   }

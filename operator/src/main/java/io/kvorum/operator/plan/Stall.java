@@ -15,9 +15,21 @@ public record Stall(String reason, String why, Optional<ObservedMember> member) 
   /// The most serious stall, if there is any.
   public static Optional<Stall> of(DesiredState desired, ObservedState observed) {
     var s = new Situation(desired, observed);
+    RecoveryRecord recovery = s.origin().recovery();
+    if (recovery != null) {
+      return RecoveryRequests.obstacle(s, recovery)
+          .map(why ->
+              new Stall(
+                  "RecoveryBlocked",
+                  why + "; fix that, or delete the StoreOperation to get the old members back",
+                  Optional.empty()));
+    }
     return s.hibernates()
         ? Optional.empty()
-        : dataLost(s).or(() -> ofMembers(s)).or(() -> ofForeignMembers(s));
+        : RestoreRules.stall(s)
+            .or(() -> dataLost(s))
+            .or(() -> ofMembers(s))
+            .or(() -> ofForeignMembers(s));
   }
 
   private static Optional<Stall> dataLost(Situation s) {
@@ -39,8 +51,8 @@ public record Stall(String reason, String why, Optional<ObservedMember> member) 
                 names(lost),
                 left.isEmpty()
                     ? "restore a backup into a new cluster"
-                    : "restore a backup into a new cluster, but keep the volume of %s, which may have newer data"
-                        .formatted(names(left)));
+                    : "keep the volume of %s, and run kubectl kvorum recover %s -n %s to choose between it and a backup"
+                        .formatted(names(left), s.naming().cluster(), s.naming().namespace()));
     return Optional.of(new Stall("DataLost", why, Optional.empty()));
   }
 

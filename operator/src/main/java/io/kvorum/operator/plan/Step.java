@@ -20,6 +20,9 @@ public sealed interface Step {
           getClass().getSimpleName();
       case AddLearner _, Promote _, MoveLeader _, RemoveMember _, UpdatePeerUrl _ ->
           getClass().getSimpleName();
+      case CreateJob _, FencePod _, RetireVolume _ -> getClass().getSimpleName();
+      case CreateFencedPod(CreatePod pod) -> pod.eventReason();
+      case DeleteJob _, CreateFencedVolume _ -> "";
       case ApplySupport _, SaveClusterRecord _, SaveRequest _, CreateRecord _, SaveRecord _ -> "";
       case DeleteRecord _, CreateVolume _, LabelPod _, Wait _, Done _ -> "";
     };
@@ -36,7 +39,14 @@ public sealed interface Step {
     return deletedCopy().isPresent()
         || this instanceof RemoveMember
         || this instanceof CreateRecord
-        || this instanceof CreateVolume;
+        || this instanceof CreateVolume
+        || this instanceof CreateJob
+        || this instanceof DeleteJob
+        || this instanceof CreateFencedVolume
+        || this instanceof CreateFencedPod
+        || (this instanceof FencePod fence && fence.fenced())
+        || (this instanceof SaveRequest save
+            && save.request().type() == OperationRequest.Type.RECOVER_QUORUM);
   }
 
   /// A supporting object of the cluster.
@@ -129,6 +139,48 @@ public sealed interface Step {
   }
 
   record LabelPod(String member, String uid, PodState.Role role, String reason) implements Step {}
+
+  /// Creates the Job that fills the member's volume. It copies the volume of `survivor`, as the
+  /// StoreOperation `request` says. If both are empty, it follows `spec.bootstrap.restore`.
+  record CreateJob(String member, String peerUrl, String survivor, String request, String reason)
+      implements Step {}
+
+  record DeleteJob(String member, String reason) implements Step {}
+
+  /// Creates a claim without the cluster's label, so that nothing adopts it.
+  record CreateFencedVolume(CreateVolume volume) implements Step {
+
+    @Override
+    public String member() {
+      return volume.member();
+    }
+
+    @Override
+    public String reason() {
+      return volume.reason();
+    }
+  }
+
+  /// Creates a Pod without the cluster's label, so that no Service selects it.
+  record CreateFencedPod(CreatePod pod) implements Step {
+
+    @Override
+    public String member() {
+      return pod.member();
+    }
+
+    @Override
+    public String reason() {
+      return pod.reason();
+    }
+  }
+
+  /// Removes the cluster's label from a Pod, or adds it. A fenced Pod is in no Service, and is not
+  /// observed.
+  record FencePod(String member, String uid, boolean fenced, String reason) implements Step {}
+
+  /// Labels a claim as that of a former cluster. The operator never uses or deletes it again.
+  record RetireVolume(String member, String formerClusterId, String reason) implements Step {}
 
   record AddLearner(String member, String peerUrl, String reason) implements Step {}
 

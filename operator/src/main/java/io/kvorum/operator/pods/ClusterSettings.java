@@ -3,6 +3,7 @@ package io.kvorum.operator.pods;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.BootstrapSpec;
 import io.kvorum.crds.FailurePolicySpec;
 import io.kvorum.crds.ImageSpec;
 import io.kvorum.crds.MaintenanceWindowSpec;
@@ -197,6 +198,7 @@ public final class ClusterSettings {
         tls,
         null,
         null,
+        null,
         null);
   }
 
@@ -247,7 +249,20 @@ public final class ClusterSettings {
             keepsVolumesOfDeletedCluster()),
         existingVolumes(),
         maintenanceWindows(),
-        failurePolicy());
+        failurePolicy(),
+        restoreHash(),
+        upstreamEtcd());
+  }
+
+  /// The backup that a new cluster starts from; null if it starts empty.
+  public BootstrapSpec.@Nullable Restore restore() {
+    return spec.bootstrap() == null ? null : spec.bootstrap().restore();
+  }
+
+  /// The Job shares the members' image and nodes, so an edit of those restarts the restore too.
+  private String restoreHash() {
+    BootstrapSpec.Restore restore = restore();
+    return restore == null ? "" : ContentHash.hash(List.of(restore, specOfPods(spec.tls())));
   }
 
   public int replicas() {

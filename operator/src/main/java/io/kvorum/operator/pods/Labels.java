@@ -4,8 +4,11 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.kvorum.operator.plan.Naming;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The labels and annotations that identify a cluster's objects.
@@ -34,6 +37,18 @@ public final class Labels {
   /// On a Job: the UID of the object that it was made for.
   public static final String OWNER_UID = "kvorum.io/owner-uid";
 
+  /// On a StoreCluster: the members to hold, separated by commas.
+  public static final String HOLD = "kvorum.io/hold";
+
+  /// On a StoreCluster: the ID of the recovered cluster whose possible loss of data is known.
+  public static final String DATA_LOSS_ACKNOWLEDGED = "kvorum.io/data-loss-acknowledged";
+
+  /// On a claim that a recovery has kept: the name of its StoreCluster.
+  public static final String RETIRED_FROM = "kvorum.io/retired-from";
+
+  /// On a claim that a recovery has kept: the cluster ID of its data.
+  public static final String FORMER_CLUSTER_ID = "kvorum.io/former-cluster-id";
+
   public static final String RESERVED_PREFIX = "kvorum.io/";
 
   /// Delays the deletion of a StoreCluster until the operator has applied the retention policy.
@@ -47,6 +62,15 @@ public final class Labels {
   public static final String TLS_DEFAULTS = "kvorum.io/tls-defaults";
 
   private Labels() {}
+
+  /// The members that a StoreCluster's annotation asks to hold.
+  public static Set<String> holds(HasMetadata cluster) {
+    Map<String, String> annotations = cluster.getMetadata().getAnnotations();
+    return Stream.of((annotations == null ? "" : annotations.getOrDefault(HOLD, "")).split(",", -1))
+        .map(String::strip)
+        .filter(name -> !name.isEmpty())
+        .collect(Collectors.toUnmodifiableSet());
+  }
 
   static boolean hasTlsDefaults(HasMetadata volume) {
     return volume.getMetadata().getLabels().containsKey(TLS_DEFAULTS);

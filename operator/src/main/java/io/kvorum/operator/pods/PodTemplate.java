@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
 public final class PodTemplate {
 
   public static final String CONTAINER = "store";
-  static final String DATA_MOUNT = "/var/lib/kvorum";
-  static final String DATA_DIR = DATA_MOUNT + "/data";
+  public static final String DATA_MOUNT = "/var/lib/kvorum";
+  public static final String DATA_DIR = DATA_MOUNT + "/data";
   static final String TLS_MOUNT = "/etc/kvorum/tls/";
   static final int METRICS_PORT = 2381;
   static final String STATE_KEY = "initial-cluster-state";
@@ -60,6 +60,9 @@ public final class PodTemplate {
   private static final long NOT_ROOT = 65532;
 
   private static final long DEFAULT_GRACE_SECONDS = 30;
+
+  /// The arguments with which the member's program opens nothing, and waits.
+  private static final List<String> HOLD = List.of("hold");
 
   private final ClusterSettings settings;
   private final MemberArguments flags;
@@ -108,6 +111,11 @@ public final class PodTemplate {
   Pod build(Step.CreatePod step, String hash) {
     Pod pod = own(step, hash);
     pod.setSpec(PodPatch.of(pod.getSpec(), settings.podTemplate().spec()).spec());
+    if (step.role() == PodState.Role.HELD) {
+      pod.getSpec().getContainers().stream()
+          .filter(each -> each.getName().equals(CONTAINER))
+          .forEach(PodTemplate::hold);
+    }
     if (!step.predecessor().isEmpty()) {
       pod.getSpec()
           .setTopologySpreadConstraints(
@@ -116,6 +124,18 @@ public final class PodTemplate {
                   .toList());
     }
     return pod;
+  }
+
+  /// The readiness probe stays, so that the Pod never counts as ready. It kills nothing.
+  private static void hold(Container store) {
+    store.setArgs(HOLD);
+    store.setStartupProbe(null);
+    store.setLivenessProbe(null);
+  }
+
+  /// Whether this is the container of a held member.
+  public static boolean isHeld(Container container) {
+    return CONTAINER.equals(container.getName()) && HOLD.equals(container.getArgs());
   }
 
   /// Excludes a departing member from the spread constraint, so that its replacement can use its

@@ -146,6 +146,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
         ClusterSettings.of(cluster, informers.volumes(namespace, id.getName())).under(podPolicy);
     if (context.isPrimaryResourceDeleted() || cluster.isMarkedForDeletion()) {
       forget(id);
+      observer.forget(settings.uid());
       if (!context.isPrimaryResourceDeleted() && cluster.hasFinalizer(Labels.FINALIZER)) {
         ownership.finalizeDeletion(settings);
       } else if (!cluster.isMarkedForDeletion() && !context.isPrimaryResourceFinalStateUnknown()) {
@@ -229,6 +230,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
         status.votingMembers(),
         status.tlsDefaults(),
         status.acceptedPod(),
+        status.highestRevision(),
         Objects.requireNonNullElse(status.conditions(), List.<Condition>of()).stream()
             .map(each -> each.getStatus() + each.getReason())
             .toList());

@@ -2,15 +2,18 @@ package io.kvorum.operator.status;
 
 import io.fabric8.kubernetes.api.model.Condition;
 import io.kvorum.operator.plan.ClusterRecord;
+import io.kvorum.operator.plan.HoldRules;
 import io.kvorum.operator.plan.MaintenanceWindow;
 import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.ObservedMember;
 import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.ReadResult;
+import io.kvorum.operator.plan.RecoveryRecord;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
 import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.tls.TlsState;
 import java.time.Instant;
@@ -60,7 +63,8 @@ final class Conditions {
             reaches(),
             specAccepted(),
             certificatesReady(),
-            survivesZoneLoss());
+            survivesZoneLoss(),
+            dataLossPossible());
     conditions.forEach(condition -> condition.setObservedGeneration(generation));
     conditions.forEach(this::keepTransitionTime);
     return conditions;
@@ -204,8 +208,12 @@ final class Conditions {
         ? isNot(
             "QuorumHealthy",
             "TooFewVoters",
-            "only %d of %d voters are healthy".formatted(cluster.healthyVoters(), cluster.voters()))
-        : isNot("QuorumHealthy", "NoAnswer", cluster.whyUnknown());
+            RescueProblems.lostQuorum(
+                cluster,
+                "only %d of %d voters are healthy"
+                    .formatted(cluster.healthyVoters(), cluster.voters())))
+        : isNot(
+            "QuorumHealthy", "NoAnswer", RescueProblems.lostQuorum(cluster, cluster.whyUnknown()));
   }
 
   private Condition progressing() {
@@ -288,6 +296,11 @@ final class Conditions {
     if (refusal.isPresent()) {
       return isNot("SpecAccepted", refusal.get().reason(), refusal.get().message());
     }
+    Optional<String> notHeld = HoldRules.refusal(settings.desired(), observed);
+    if (notHeld.isPresent()) {
+      return isNot(
+          "SpecAccepted", "HoldRefused", "annotation " + Labels.HOLD + ": " + notHeld.get());
+    }
     String zones = settings.unknownZones();
     if (!zones.isEmpty()) {
       return isNot(
@@ -340,6 +353,19 @@ final class Conditions {
             "OneZoneDecides",
             "zone %s has %d of %d voters; the cluster loses quorum if that zone fails"
                 .formatted(fullest.getKey(), fullest.getValue(), cluster.voters()));
+  }
+
+  private Condition dataLossPossible() {
+    RecoveryRecord recovery = cluster.clusterRecord().origin().committedRecovery();
+    if (recovery == null) {
+      return isNot(
+          "DataLossPossible",
+          "NeverRecovered",
+          "the cluster has not been recovered from a lost quorum");
+    }
+    return recovery.stage() == RecoveryRecord.Stage.ACKNOWLEDGED
+        ? isNot("DataLossPossible", "Acknowledged", recovery.loss())
+        : is("DataLossPossible", "Recovered", RescueProblems.dataLoss(cluster, recovery));
   }
 
   private static boolean isOnUnknownNode(ObservedMember member) {

@@ -32,11 +32,21 @@ final class MemberProblems {
     this.observed = cluster.view().observed();
   }
 
+  /// The members that a recovery has stopped have no trouble of their own.
   Stream<Problem> troubles() {
-    return observed.members().stream().flatMap(member -> trouble(member).stream());
+    return cluster.clusterRecord().origin().recovery() != null
+        ? Stream.empty()
+        : observed.members().stream().flatMap(member -> trouble(member).stream());
   }
 
   private Optional<Problem> trouble(ObservedMember member) {
+    if (member.isHeld()) {
+      return Optional.of(
+          new Problem(
+              "Held",
+              "Pod %s runs without the store, and the member is not replaced; end that with kubectl kvorum release %1$s"
+                  .formatted(member.name())));
+    }
     // The operator itself deletes the claims of members that left or never joined.
     boolean belongs =
         member.record().phase() != StoreMemberRecord.Phase.GONE

@@ -1,6 +1,7 @@
 package io.kvorum.operator.status;
 
 import io.fabric8.kubernetes.api.model.Condition;
+import io.kvorum.operator.plan.DataOrigin;
 import io.kvorum.operator.plan.DesiredState;
 import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.ReadResult;
@@ -139,7 +140,7 @@ final class StallDetector {
     boolean overdue =
         (stalled != null && reason.equals(stalled.getReason()))
             || (hasLasted("Reconciling", "False") && hasLasted("QuorumHealthy", "True"));
-    if (!overdue || cluster.hasQuorum() || settings.replicas() == 0) {
+    if (!overdue || cluster.hasQuorum() || settings.replicas() == 0 || isFillingVolume()) {
       return Optional.empty();
     }
     return Optional.of(
@@ -153,6 +154,18 @@ final class StallDetector {
                         .findFirst()
                         .map(Problem::message)
                         .orElse(cluster.activity()))));
+  }
+
+  /// A Job may take long, and its failures are reported by the planner. The time limit then applies
+  /// to the Pod of the restored member.
+  private boolean isFillingVolume() {
+    DataOrigin origin = cluster.clusterRecord().origin();
+    Instant limit = observed.now().minus(PROGRESS_LIMIT);
+    boolean restores =
+        origin.restore() != null
+            && !cluster.clusterRecord().bootstrapped()
+            && observed.members().stream().allMatch(m -> cluster.details(m).since().isAfter(limit));
+    return restores || origin.recovery() != null;
   }
 
   Optional<Problem> volumeGrows() {

@@ -3,8 +3,10 @@ package io.kvorum.operator.status;
 import io.kvorum.crds.MemberStatus;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.observe.ClusterView;
+import io.kvorum.operator.observe.OriginMapper;
 import io.kvorum.operator.observe.StatusMapper;
 import io.kvorum.operator.plan.ClusterRecord;
+import io.kvorum.operator.plan.DataOrigin;
 import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.ObservedMember;
 import io.kvorum.operator.plan.ObservedState;
@@ -59,6 +61,7 @@ public final class StatusBuilder {
   }
 
   private StoreClusterStatus status(@Nullable Long generation) {
+    DataOrigin origin = cluster.clusterRecord().origin();
     return new StoreClusterStatus(
         generation,
         phase(),
@@ -89,7 +92,19 @@ public final class StatusBuilder {
             : null,
         settings.tlsDefaults(),
         acceptedPod(),
-        featureLevel());
+        featureLevel(),
+        OriginMapper.text(origin.restore()),
+        OriginMapper.text(origin.recovery()),
+        OriginMapper.text(origin.lastRecovery()),
+        highestRevision());
+  }
+
+  /// It is dropped when a recovery changes the cluster ID, because it is the old cluster's.
+  private @Nullable Long highestRevision() {
+    long seen = observed.rescue().highestRevision();
+    boolean sameCluster =
+        Objects.equals(cluster.clusterRecord().clusterId(), observed.clusterRecord().clusterId());
+    return seen > 0 && sameCluster && !cluster.hasQuorum() ? seen : null;
   }
 
   private String phase() {
@@ -102,13 +117,14 @@ public final class StatusBuilder {
     if (!cluster.clusterRecord().bootstrapped()) {
       return observed.members().isEmpty() ? "Pending" : "Bootstrapping";
     }
-    if (!cluster.hasQuorum()) {
+    if (!cluster.hasQuorum() && cluster.clusterRecord().origin().recovery() == null) {
       return cluster.isOutOfReach() ? "Unreachable" : "QuorumLost";
     }
     ClusterRecord.Operation operation = cluster.clusterRecord().operation();
     if (operation != null) {
       return switch (operation.kind()) {
         case BOOTSTRAP_CLUSTER, TAKE_UP_VOLUMES -> "Bootstrapping";
+        case RECOVER_QUORUM -> "Recovering";
         case ADD_MEMBER, REMOVE_MEMBER -> "Scaling";
         case REPLACE_MEMBER -> "Repairing";
         case UPDATE_MEMBER -> "Updating";

@@ -132,7 +132,8 @@ public final class AdminClient implements AutoCloseable {
         Objects.requireNonNullElse(trailers.get(PRODUCT_VERSION), response.getVersion()),
         featureLevel(trailers),
         response.getDbSize(),
-        List.copyOf(response.getErrorsList()));
+        List.copyOf(response.getErrorsList()),
+        response.getHeader().getRevision());
   }
 
   private static int featureLevel(Metadata trailers) {

@@ -12,4 +12,5 @@ public record StatusReply(
     String version,
     int featureLevel,
     long dbSize,
-    List<String> errors) {}
+    List<String> errors,
+    long revision) {}

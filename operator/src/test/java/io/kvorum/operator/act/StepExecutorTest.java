@@ -23,6 +23,7 @@ import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.OperationRequest;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.ReadResult;
+import io.kvorum.operator.plan.RescueState;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.StoreMemberRecord;
@@ -71,7 +72,8 @@ final class StepExecutorTest {
               "c1",
               ObservedState.Leftovers.NONE,
               ObservedState.Refused.NOTHING,
-              List.of()),
+              List.of(),
+              RescueState.NONE),
           Map.of(),
           Map.of(),
           Map.of(
@@ -121,7 +123,13 @@ final class StepExecutorTest {
         .always();
     var seen =
         new OperationRequest(
-            "op", "u", OperationRequest.Type.MOVE_LEADER, "", OperationRequest.Progress.NONE, null);
+            "op",
+            "u",
+            OperationRequest.Type.MOVE_LEADER,
+            "",
+            OperationRequest.Progress.NONE,
+            null,
+            "");
     assertThat(
             perform(
                 new Step.SaveRequest(

@@ -244,7 +244,7 @@ final class PluginMainTest {
       delimiter = '|',
       textBlock =
           """
-          re                 | replace report :4
+          re                 | replace recover release report :4
           status d           | demo :4
           status --w         | --watch :4
           move-leader --to d | demo-1 :4

@@ -106,7 +106,8 @@ final class BuggyPlanners {
             o.clusterId(),
             o.leftovers(),
             refused,
-            o.requests()));
+            o.requests(),
+            o.rescue()));
   }
 
   static Step ofPauses(DesiredState desired, ObservedState o) {
@@ -179,7 +180,8 @@ final class BuggyPlanners {
             new ObservedState.Leftovers(
                 left.pods(), left.volumes(), left.highestSerial(), ObservedState.Earlier.NONE),
             o.refused(),
-            o.requests()));
+            o.requests(),
+            o.rescue()));
   }
 
   static Step ofExitCodes(DesiredState desired, ObservedState o) {
@@ -218,7 +220,9 @@ final class BuggyPlanners {
             d.retention(),
             d.existingVolumes(),
             List.of(),
-            d.failurePolicy()),
+            d.failurePolicy(),
+            d.restore(),
+            d.upstreamEtcd()),
         o);
   }
 
@@ -265,7 +269,8 @@ final class BuggyPlanners {
             o.clusterId(),
             o.leftovers(),
             o.refused(),
-            o.requests()));
+            o.requests(),
+            o.rescue()));
   }
 
   /// The budget of one or two members keeps them all.

@@ -34,6 +34,7 @@ final class ClusterSimulation {
 
   final FakeKubernetes kubernetes = new FakeKubernetes();
   final FakeStore store = new FakeStore();
+  final FakeRescue rescue = new FakeRescue(this);
   private final Set<String> namesAnnounced = new HashSet<>();
 
   /// Whether members are upstream etcd's: they have an older rule for adding members, listen for
@@ -85,7 +86,9 @@ final class ClusterSimulation {
         DesiredState.ExistingVolumes.UNDECIDED,
         List.of(),
         new DesiredState.FailurePolicy(
-            true, Duration.ofMinutes(2), true, 5, Duration.ofMinutes(10)));
+            true, Duration.ofMinutes(2), true, 5, Duration.ofMinutes(10)),
+        "",
+        false);
   }
 
   void scale(int replicas) {
@@ -131,7 +134,9 @@ final class ClusterSimulation {
         desired.retention(),
         existing,
         desired.maintenanceWindows(),
-        desired.failurePolicy());
+        desired.failurePolicy(),
+        desired.restore(),
+        desired.upstreamEtcd());
   }
 
   void follow(boolean keepOnClusterDelete, List<MaintenanceWindow> windows) {
@@ -147,7 +152,33 @@ final class ClusterSimulation {
             new DesiredState.Retention(false, false, keepOnClusterDelete),
             desired.existingVolumes(),
             windows,
-            desired.failurePolicy());
+            desired.failurePolicy(),
+            desired.restore(),
+            desired.upstreamEtcd());
+  }
+
+  /// Sets `spec.bootstrap.restore`, or removes it if the source is empty.
+  void restoreFrom(String source) {
+    rescue.mustRestore = true;
+    desired =
+        new DesiredState(
+            desired.naming(),
+            desired.replicas(),
+            desired.maxLearners(),
+            desired.paused(),
+            desired.peerScheme(),
+            desired.templates(),
+            desired.volumeBytes(),
+            desired.retention(),
+            desired.existingVolumes(),
+            desired.maintenanceWindows(),
+            desired.failurePolicy(),
+            source,
+            false);
+  }
+
+  String clusterId() {
+    return Objects.requireNonNullElse(kubernetes.clusterRecord.clusterId(), "c1");
   }
 
   private boolean volumesFollowThePolicy() {
@@ -164,10 +195,20 @@ final class ClusterSimulation {
 
   /// Creates a StoreOperation, and returns its name.
   String ask(OperationRequest.Type type, String member) {
+    return ask(type, member, "");
+  }
+
+  void askForRecovery(String survivor, String confirmedClusterId) {
+    ask(OperationRequest.Type.RECOVER_QUORUM, survivor, confirmedClusterId);
+  }
+
+  private String ask(OperationRequest.Type type, String member, String confirmedClusterId) {
     requestsMade++;
     String name = "op" + requestsMade;
     kubernetes.requests.put(
-        name, new OperationRequest(name, name, type, member, OperationRequest.Progress.NONE, null));
+        name,
+        new OperationRequest(
+            name, name, type, member, OperationRequest.Progress.NONE, null, confirmedClusterId));
     return name;
   }
 
@@ -176,6 +217,7 @@ final class ClusterSimulation {
   void tick(Duration time) {
     now = now.plus(time);
     kubernetes.tick(now);
+    rescue.tick();
     kubernetes.pods.forEach(this::run);
     store.elect(runningVoters(Duration.ZERO));
   }
@@ -184,6 +226,9 @@ final class ClusterSimulation {
     Volume volume = kubernetes.volumes.get(name);
     if (pod.running && (volume == null || volume.identity == null)) {
       stop(pod, 1);
+    }
+    if (pod.role == PodState.Role.HELD) {
+      return;
     }
     if (pod.running || pod.finished || pod.terminating || !kubernetes.nodeAlive(pod)) {
       return;
@@ -217,8 +262,12 @@ final class ClusterSimulation {
     boolean forms =
         pod.startsAs == Step.StartsAs.TOLD_BY_CONFIG_MAP
             && kubernetes.bootstrapState == BootstrapState.NEW;
-    if (forms) {
+    boolean restored = rescue.startsRestored(volume, url);
+    if (forms && !restored) {
+      assertThat(rescue.mustRestore).as("an empty cluster in place of a restored one").isFalse();
       store.form(url);
+    }
+    if (forms || restored) {
       namesAnnounced.add(name);
       volume.identity = store.byUrl(url).orElseThrow().id();
       return true;
@@ -344,16 +393,17 @@ final class ClusterSimulation {
             kubernetes.budget,
             kubernetes.bootstrapState,
             kubernetes.deletionWaits,
-            !kubernetes.volumesAreOwned),
+            !kubernetes.volumesAreOwned && rescue.unlabelled().isEmpty()),
         members,
         list,
         lastVoters,
-        "c1",
+        clusterId(),
         leftovers(),
         new ObservedState.Refused(
             kubernetes.refused.contains(desired.templates().http()) ? "invalid label" : "",
             refusals.at(now.plus(skew))),
-        unfinishedRequests());
+        unfinishedRequests(),
+        rescue.observe(kubernetes.clusterRecord));
   }
 
   List<OperationRequest> unfinishedRequests() {
@@ -447,6 +497,11 @@ final class ClusterSimulation {
   int copies() {
     int copies = 0;
     for (FakeStore.Entry voter : store.voters()) {
+      copies +=
+          (int)
+              rescue.fencedVolumes.values().stream()
+                  .filter(v -> voter.id().equals(v.identity))
+                  .count();
       for (var named : kubernetes.volumes.entrySet()) {
         Pod pod = kubernetes.pods.get(named.getKey());
         boolean held = pod != null && !pod.terminating && pod.node >= 0;
@@ -518,8 +573,8 @@ final class ClusterSimulation {
         health(name));
   }
 
-  private VolumeState volumeState(String name) {
-    Volume volume = kubernetes.volumes.get(name);
+  VolumeState volumeState(String name) {
+    Volume volume = rescue.volume(name);
     if (kubernetes.foreign.contains(name)) {
       return new VolumeState.Foreign();
     }
@@ -531,6 +586,10 @@ final class ClusterSimulation {
 
   private PodState podState(String name) {
     Pod pod = kubernetes.pods.get(name);
+    return podState(pod, pod != null && pod.running && store.leader() != null);
+  }
+
+  PodState podState(@Nullable Pod pod, boolean ready) {
     if (pod == null) {
       return new PodState.Absent();
     }
@@ -542,7 +601,7 @@ final class ClusterSimulation {
         pod.uid,
         pod.terminating,
         phase,
-        pod.running && store.leader() != null,
+        ready,
         pod.template,
         pod.role,
         kubernetes.node(pod, now),
@@ -602,7 +661,16 @@ final class ClusterSimulation {
       case Step.CreateVolume create -> create(create);
       case Step.GrowVolume(var name, var bytes, var _) -> growVolume(name, bytes);
       case Step.DeleteVolume(var name, var uid, var _) -> deleteVolume(name, uid);
-      case Step.CreatePod create -> create(create);
+      case Step.CreatePod create -> {
+        rescue.beforeCreatePod(create.member(), latchesVersion);
+        create(create, kubernetes.pods);
+      }
+      case Step.CreateJob create -> rescue.create(create);
+      case Step.DeleteJob delete -> rescue.delete(delete);
+      case Step.CreateFencedVolume(var volume) -> rescue.createFenced(volume);
+      case Step.CreateFencedPod(var pod) -> create(pod, rescue.fencedPods);
+      case Step.FencePod fence -> rescue.fence(fence);
+      case Step.RetireVolume retire -> rescue.retire(retire.member());
       case Step.DeletePod delete -> deletePod(delete);
       case Step.LabelPod(var name, var uid, var role, var _) -> label(name, uid, role);
       case Step.AddLearner(var name, var url, var _) -> addLearner(name, url);
@@ -638,6 +706,9 @@ final class ClusterSimulation {
   /// As `perform`, by the operator that leads: it is patient with members that are down.
   void performInTime(Step step, long latchesVersion) {
     boolean refused = step.mustBeFresh() && latchesVersion != kubernetes.latchesVersion;
+    if (!refused) {
+      rescue.check(step);
+    }
     if (step instanceof Step.RemoveMember remove && !refused) {
       checkPatience(remove);
     }
@@ -672,7 +743,10 @@ final class ClusterSimulation {
           kubernetes.bootstrapState =
               support.value() == 1 ? BootstrapState.NEW : BootstrapState.EXISTING;
       case DELETION_WAITS -> kubernetes.deletionWaits = support.value() == 1;
-      case VOLUMES_MARKED -> kubernetes.volumesAreOwned = false;
+      case VOLUMES_MARKED -> {
+        kubernetes.volumesAreOwned = false;
+        rescue.label();
+      }
     }
   }
 
@@ -685,6 +759,7 @@ final class ClusterSimulation {
         .isTrue();
     assertThat(clusterRecord.lastSerial())
         .isGreaterThanOrEqualTo(kubernetes.clusterRecord.lastSerial());
+    rescue.beforeSave(clusterRecord);
     kubernetes.clusterRecord = clusterRecord;
     kubernetes.latchesVersion++;
   }
@@ -737,7 +812,7 @@ final class ClusterSimulation {
             create.serial(), create.seed(), now, StoreMemberRecord.announced(create.peerUrl())));
   }
 
-  private void create(Step.CreatePod create) {
+  private void create(Step.CreatePod create, Map<String, Pod> pods) {
     DesiredState spec =
         kubernetes.refused.contains(desired.templates().http()) ? accepted : desired;
     String template = spec.templates().of(create.peerScheme());
@@ -745,12 +820,12 @@ final class ClusterSimulation {
     if (kubernetes.pods.size() >= kubernetes.mostPods) {
       throw new FakeKubernetes.Forbidden("exceeded quota");
     }
-    kubernetes.pods.computeIfAbsent(
+    pods.computeIfAbsent(
         create.member(), _ -> new Pod(kubernetes.newUid(), template, hasFiles, create, now));
   }
 
   private void deleteVolume(String name, String uid) {
-    Volume volume = kubernetes.volumes.get(name);
+    Volume volume = rescue.volume(name);
     if (volume != null && volume.uid.equals(uid)) {
       String identity = String.valueOf(volume.identity);
       assertThat(store.byId(identity).filter(entry -> !entry.learner()))
@@ -762,7 +837,7 @@ final class ClusterSimulation {
 
   private void deletePod(Step.DeletePod delete) {
     String name = delete.member();
-    Pod pod = kubernetes.pods.get(name);
+    Pod pod = kubernetes.pods.getOrDefault(name, rescue.fencedPods.get(name));
     if (pod == null || !pod.uid.equals(delete.uid())) {
       return;
     }

@@ -247,7 +247,7 @@ final class FakeKubernetes {
     }
   }
 
-  private int emptiestNode() {
+  int emptiestNode() {
     int best = -1;
     long fewest = Long.MAX_VALUE;
     for (int node = 0; node < NODES; node++) {

@@ -31,6 +31,7 @@ final class FakeStore {
 
   private final TreeMap<Integer, Entry> list = new TreeMap<>();
   private final List<String> removed = new ArrayList<>();
+  private final List<String> former = new ArrayList<>();
   private int ids;
   private boolean formed;
   private @Nullable String leader;
@@ -46,6 +47,20 @@ final class FakeStore {
     formed = true;
     ids++;
     list.put(ids, new Entry("id" + ids, url, false, true));
+  }
+
+  /// A recovery: a new cluster of one member takes the place of this one. Returns that member's ID.
+  String formAnew(String url) {
+    list.values().forEach(entry -> former.add(entry.id()));
+    list.clear();
+    leader = null;
+    formed = false;
+    form(url);
+    return "id" + ids;
+  }
+
+  boolean isOfFormerCluster(@Nullable String id) {
+    return former.contains(id);
   }
 
   List<Entry> entries() {

@@ -40,7 +40,7 @@ final class FaultScenario {
 
   private final RandomGenerator random;
   private final BiFunction<DesiredState, ObservedState, Step> planner;
-  private final ClusterSimulation world;
+  final ClusterSimulation world;
   private final StatusChecker status;
   private final Deque<Seen> cache = new ArrayDeque<>();
   private final double faultRate;
@@ -50,6 +50,10 @@ final class FaultScenario {
   private Duration idle = Duration.ofSeconds(20);
 
   private @Nullable Decided zombie;
+
+  /// Whether the owner deletes neither claims nor the StoreCluster. Without a quorum, or under a
+  /// held Pod, that would destroy the data.
+  boolean keepsClaims;
 
   private record Seen(ObservedState observed, long version) {}
 
@@ -101,7 +105,7 @@ final class FaultScenario {
     }
   }
 
-  private String anyMember(RandomGenerator asking) {
+  String anyMember(RandomGenerator asking) {
     var names = List.copyOf(world.kubernetes.records.keySet());
     return names.isEmpty() ? "demo-1" : names.get(asking.nextInt(names.size()));
   }
@@ -114,6 +118,11 @@ final class FaultScenario {
   }
 
   private void liveThroughFaults(Runnable beforeEachPass) {
+    beTurbulent(beforeEachPass);
+    calmDown();
+  }
+
+  void beTurbulent(Runnable beforeEachPass) {
     for (int pass = 0; pass < TURBULENT_PASSES; pass++) {
       if (random.nextDouble() < faultRate) {
         disturb();
@@ -122,10 +131,9 @@ final class FaultScenario {
       turbulentPass();
       world.tick(Duration.ofMillis(random.nextInt(100, random.nextInt(10) == 0 ? 60_000 : 3_000)));
     }
-    calmDown();
   }
 
-  private void calmDown() {
+  void undoEdits() {
     if (world.desired.replicas() == 0) {
       world.scale(3);
     }
@@ -134,6 +142,10 @@ final class FaultScenario {
     world.kubernetes.refused.clear();
     world.kubernetes.mostPods = Integer.MAX_VALUE;
     world.grow(Math.min(world.desired.volumeBytes(), 2 * VOLUME_BYTES));
+  }
+
+  void calmDown() {
+    undoEdits();
     awaitHealthyVoters(_ -> world.converged());
     world.grow(VOLUME_BYTES);
     // Repairs wait for no window.
@@ -144,11 +156,11 @@ final class FaultScenario {
     status.requireHealthy();
   }
 
-  private boolean isDone(Step step) {
+  boolean isDone(Step step) {
     return step instanceof Step.Done && world.converged();
   }
 
-  private void drill() {
+  void drill() {
     world.kubernetes.deadNodes.clear();
     idle = Duration.ofSeconds(4);
     switch (random.nextInt(9)) {
@@ -203,7 +215,7 @@ final class FaultScenario {
     refused.addAll(List.of(world.desired.templates().http(), world.desired.templates().https()));
   }
 
-  private void runFor(Duration time) {
+  void runFor(Duration time) {
     Instant end = world.now.plus(time);
     awaitHealthyVoters(_ -> !world.now.isBefore(end));
   }
@@ -265,7 +277,7 @@ final class FaultScenario {
     awaitHealthyVoters(this::isDone);
   }
 
-  private void awaitHealthyVoters(Predicate<Step> settled) {
+  void awaitHealthyVoters(Predicate<Step> settled) {
     Step last = null;
     for (int pass = 0; pass < CALM_PASSES; pass++) {
       ObservedState observed = world.observe();
@@ -370,7 +382,8 @@ final class FaultScenario {
             fresh.clusterId(),
             o.leftovers(),
             fresh.refused(),
-            o.requests()),
+            o.requests(),
+            world.rescue.observe(o.clusterRecord())),
         old.version());
   }
 
@@ -391,7 +404,8 @@ final class FaultScenario {
         o.clusterId(),
         o.leftovers(),
         o.refused(),
-        o.requests());
+        o.requests(),
+        o.rescue());
   }
 
   /// False if the store refused the step, which is tried again after a while. What Kubernetes
@@ -451,7 +465,12 @@ final class FaultScenario {
   private void startOver() {
     var volumes = world.kubernetes.volumes.values();
     boolean dataStays = volumes.stream().noneMatch(volume -> volume.terminating);
-    if (world.store.formed() && dataStays && world.kubernetes.deadNodes.isEmpty()) {
+    boolean settled = world.kubernetes.clusterRecord.bootstrapped() || !world.rescue.mustRestore;
+    if (world.store.formed()
+        && settled
+        && !keepsClaims
+        && dataStays
+        && world.kubernetes.deadNodes.isEmpty()) {
       world.startOver(random.nextBoolean());
       world.decide(
           random.nextBoolean()
@@ -467,7 +486,7 @@ final class FaultScenario {
     world.kubernetes.volumes.forEach((each, volume) -> {
       Pod pod = world.kubernetes.pods.get(each);
       boolean held = pod != null && !pod.terminating && pod.node >= 0;
-      if (held && (name.isEmpty() || name.equals(each))) {
+      if (held && !keepsClaims && (name.isEmpty() || name.equals(each))) {
         volume.terminating = true;
       }
     });

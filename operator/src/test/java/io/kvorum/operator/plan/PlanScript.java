@@ -79,11 +79,33 @@ final class PlanScript {
     return StepText.of(Planner.next(desired(), observed()).step())
         + Stall.of(desired(), observed())
             .map(stall -> "\nStalled %s — %s".formatted(stall.reason(), stall.why()))
-            .orElse("");
+            .orElse("")
+        + HoldRules.refusal(desired(), observed()).map("\nHoldRefused — "::concat).orElse("");
   }
 
-  /// `replace=MEMBER` or `move=MEMBER`; `running` or `waiting`, with its age.
+  private RescueState rescue() {
+    String held = cluster.get("hold");
+    return new RescueState(
+        new RestoreJobState.Absent(),
+        null,
+        held == null ? Set.of() : Set.of(held.split(",", -1)),
+        "",
+        0);
+  }
+
+  /// `replace=MEMBER` or `move=MEMBER`; `running` or `waiting`, with its age. Or `recover=MEMBER`.
   private OperationRequest request(Map<String, String> line) {
+    if (line.containsKey("recover")) {
+      String name = "op" + (requests.size() + 1);
+      return new OperationRequest(
+          name,
+          name,
+          OperationRequest.Type.RECOVER_QUORUM,
+          line.getOrDefault("recover", ""),
+          OperationRequest.Progress.NONE,
+          null,
+          line.getOrDefault("confirm", "c1"));
+    }
     boolean moves = line.containsKey("move");
     String member = line.getOrDefault(moves ? "move" : "replace", "");
     String age = line.getOrDefault("running", line.get("waiting"));
@@ -101,7 +123,8 @@ final class PlanScript {
                 member,
                 id(Map.of("", member)))
             : OperationRequest.Progress.NONE,
-        age == null ? null : ago(age));
+        age == null ? null : ago(age),
+        "");
   }
 
   private static String id(Map<String, String> line) {
@@ -127,7 +150,9 @@ final class PlanScript {
             Duration.ofMinutes(5),
             !desired.containsKey("waitForNode"),
             5,
-            Duration.ofMinutes(10)));
+            Duration.ofMinutes(10)),
+        desired.getOrDefault("restore", ""),
+        desired.containsKey("upstream"));
   }
 
   /// An hour of a day, of which the present moment is the first.
@@ -160,7 +185,8 @@ final class PlanScript {
         leftovers(),
         new ObservedState.Refused(
             cluster.getOrDefault("podRefused", "").replace('_', ' '), Map.of()),
-        requests);
+        requests,
+        rescue());
   }
 
   private ObservedState.Leftovers leftovers() {
@@ -197,7 +223,8 @@ final class PlanScript {
         replaced.length < 2
             ? null
             : new ClusterRecord.Replacement(replaced[0], ago(replaced[1]), "test"),
-        1);
+        1,
+        DataOrigin.NONE);
   }
 
   private static Instant ago(String minutes) {
@@ -292,6 +319,15 @@ final class PlanScript {
     };
   }
 
+  private static PodState.Role role(Map<String, String> line) {
+    if (line.containsKey("held")) {
+      return PodState.Role.HELD;
+    }
+    return line.containsKey("learner") || line.containsKey("labelledLearner")
+        ? PodState.Role.LEARNER
+        : PodState.Role.VOTER;
+  }
+
   private PodState pod(Map<String, String> line) {
     String pod = line.getOrDefault("pod", line.containsKey("silent") ? "running" : "ready");
     if (pod.equals("none")) {
@@ -310,9 +346,7 @@ final class PlanScript {
         phase,
         pod.equals("ready"),
         line.getOrDefault("template", line.containsKey("https") ? "t1s" : "t1"),
-        line.containsKey("learner") || line.containsKey("labelledLearner")
-            ? PodState.Role.LEARNER
-            : PodState.Role.VOTER,
+        role(line),
         NodeState.valueOf(line.getOrDefault("node", "READY")),
         PodState.Trouble.valueOf(line.getOrDefault("trouble", "NONE")),
         Integer.parseInt(line.getOrDefault("restarts", "0")),

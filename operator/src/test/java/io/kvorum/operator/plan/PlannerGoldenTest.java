@@ -32,6 +32,11 @@ final class PlannerGoldenTest {
           world = new ClusterSimulation(number(command, 0), false);
           yield awaitHealthyVoters(world, LONGEST);
         }
+        case "restore" -> {
+          world = new ClusterSimulation(number(command, 0), false);
+          world.restoreFrom(command.args().get(1));
+          yield awaitHealthyVoters(world, limit(command));
+        }
         default -> change(Objects.requireNonNull(world), command);
       };
     }
@@ -43,6 +48,13 @@ final class PlannerGoldenTest {
             world.ask(OperationRequest.Type.REPLACE_MEMBER, command.args().getFirst());
         case "move-leader" ->
             world.ask(OperationRequest.Type.MOVE_LEADER, String.join("", command.args()));
+        case "edit-restore" -> world.restoreFrom(command.args().getFirst());
+        case "remove-restore" -> world.restoreFrom("");
+        case "recover" -> world.askForRecovery(command.args().getFirst(), world.clusterId());
+        case "fail-job" -> world.rescue.nextJobFails = true;
+        case "acknowledge" -> world.rescue.acknowledged = world.clusterId();
+        case "hold" -> world.rescue.holds.add(command.args().getFirst());
+        case "release" -> world.rescue.holds.remove(command.args().getFirst());
         case "cancel" -> world.kubernetes.requests.clear();
         case "kill" -> world.stop(pod(world, command), 137);
         case "delete-pod" -> deletePod(world, command.args().getFirst());
@@ -69,9 +81,12 @@ final class PlannerGoldenTest {
         case "new-template" -> world.use(Scheme.HTTP, new DesiredState.Templates("t2", "t2s"));
         default -> throw new IllegalArgumentException(command.name());
       }
+      return awaitHealthyVoters(world, limit(command));
+    }
+
+    private static Duration limit(Golden.Case command) {
       String limit = command.args().isEmpty() ? "" : command.args().getLast();
-      return awaitHealthyVoters(
-          world, limit.endsWith("s") ? Duration.parse("PT" + limit) : LONGEST);
+      return limit.endsWith("s") ? Duration.parse("PT" + limit) : LONGEST;
     }
 
     private static int number(Golden.Case command, int at) {

@@ -182,7 +182,7 @@ final class PlannerSimulationTest {
 
   private static Step forgetful(DesiredState desired, ObservedState o) {
     ClusterRecord l = o.clusterRecord();
-    var forgot = new ClusterRecord(false, null, l.lastSerial(), l.operation(), null, 0);
+    var forgot = new ClusterRecord(false, null, l.lastSerial(), l.operation(), null, 0, l.origin());
     var noIds = new ArrayList<ObservedMember>();
     for (ObservedMember m : o.members()) {
       noIds.add(
@@ -219,7 +219,8 @@ final class PlannerSimulationTest {
             o.clusterId(),
             o.leftovers(),
             o.refused(),
-            o.requests()));
+            o.requests(),
+            o.rescue()));
   }
 
   private static Step noRecord(DesiredState desired, ObservedState o) {
@@ -251,7 +252,8 @@ final class PlannerSimulationTest {
             Math.min(highest, l.lastSerial()),
             l.operation(),
             l.lastReplacement(),
-            l.lastOperationId());
+            l.lastOperationId(),
+            l.origin());
     return sound(desired, with(o, o.members(), low, o.membership()));
   }
 
@@ -284,6 +286,7 @@ final class PlannerSimulationTest {
         o.clusterId(),
         o.leftovers(),
         o.refused(),
-        o.requests());
+        o.requests(),
+        o.rescue());
   }
 }

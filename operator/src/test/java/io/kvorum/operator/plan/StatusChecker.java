@@ -46,7 +46,8 @@ final class StatusChecker {
                 && world.store.voters().size() >= world.desired.replicas()),
         "Ready while a member is missing");
     require(!noTrouble || !(is("Degraded") || is("Stalled")), "trouble in planned work");
-    if (step instanceof Step.Wait && world.desired.replicas() > 0 && !is("Degraded")) {
+    boolean recovers = observed.clusterRecord().origin().recovery() != null;
+    if (step instanceof Step.Wait && !recovers && world.desired.replicas() > 0 && !is("Degraded")) {
       require(
           observed.members().stream().noneMatch(StatusChecker::fitsNoNode),
           "all well while a member fits no node");

@@ -36,6 +36,12 @@ final class StepText {
                   s.predecessor().isEmpty() ? "" : " for " + s.predecessor());
       case Step.DeletePod s -> "DeletePod " + s.member();
       case Step.LabelPod s -> "LabelPod " + s.member() + " " + s.role().text();
+      case Step.CreateJob s -> "CreateJob " + s.member();
+      case Step.DeleteJob s -> "DeleteJob " + s.member();
+      case Step.CreateFencedVolume s -> subject(s.volume()) + " fenced";
+      case Step.CreateFencedPod s -> subject(s.pod()) + " fenced";
+      case Step.FencePod s -> (s.fenced() ? "FencePod " : "UnfencePod ") + s.member();
+      case Step.RetireVolume s -> "RetireVolume " + s.member();
       case Step.AddLearner s -> "AddLearner " + s.member();
       case Step.Promote s -> "Promote " + s.member();
       case Step.MoveLeader s -> "MoveLeader " + s.from() + " to " + s.to();

@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.operator.plan.ClusterRecord;
+import io.kvorum.operator.plan.DataOrigin;
 import io.kvorum.operator.plan.Step;
 import java.time.Instant;
 import java.util.stream.Stream;
@@ -23,7 +24,8 @@ final class RollingRestartLimitTest {
           new ClusterRecord.Operation(
               1, ClusterRecord.Kind.UPDATE_MEMBER, "one-1", Instant.EPOCH, ""),
           null,
-          1);
+          1,
+          DataOrigin.NONE);
   private static final Step BEGIN = new Step.SaveClusterRecord(RENEWS, "its template has changed");
   private static final Step REPAIR = new Step.DeleteRecord("other-1", "it left the cluster");
 

@@ -26,6 +26,7 @@ final class ConditionsPageTest {
           "status/StallDetector.java",
           "status/ErrorStatus.java",
           "plan/Stall.java",
+          "plan/RestoreRules.java",
           "plan/ClusterRecord.java");
 
   /// In those files such words are the only strings in CamelCase.

@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.operator.observe.ClusterView;
 import io.kvorum.operator.plan.ClusterRecord;
+import io.kvorum.operator.plan.DataOrigin;
 import io.kvorum.operator.plan.MemberHealth;
 import io.kvorum.operator.plan.MemberListEntry;
 import io.kvorum.operator.plan.ObservedMember;
@@ -14,6 +15,7 @@ import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.PodState.Trouble;
 import io.kvorum.operator.plan.ReadResult;
+import io.kvorum.operator.plan.RescueState;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.StoreMemberRecord;
 import io.kvorum.operator.plan.VolumeState;
@@ -95,7 +97,7 @@ final class StatusBuilderTest {
     var observed =
         new ObservedState(
             Instant.EPOCH,
-            new ClusterRecord(true, "c1", 2, null, null, 0),
+            new ClusterRecord(true, "c1", 2, null, null, 0, DataOrigin.NONE),
             new ObservedState.Supports(
                 true, true, OptionalInt.of(2), ObservedState.BootstrapState.EXISTING, false, true),
             members,
@@ -104,7 +106,8 @@ final class StatusBuilderTest {
             "c1",
             ObservedState.Leftovers.NONE,
             ObservedState.Refused.NOTHING,
-            List.of());
+            List.of(),
+            RescueState.NONE);
     var status =
         StatusBuilder.of(
             SETTINGS,

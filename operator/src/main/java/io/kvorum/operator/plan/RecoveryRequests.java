@@ -1,0 +1,209 @@
+package io.kvorum.operator.plan;
+
+import io.kvorum.operator.plan.OperationRequest.Phase;
+import io.kvorum.operator.plan.OperationRequest.Progress;
+import io.kvorum.operator.plan.RecoveryRecord.Refusal;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Admits or refuses StoreOperations of type RecoverQuorum, and reports their progress.
+/// [RecoveryRules] does the work.
+///
+/// A recovery does not queue: the operations before it cannot finish without a quorum.
+final class RecoveryRequests {
+
+  private RecoveryRequests() {}
+
+  /// The request whose recovery is in progress, or else the oldest that may begin one.
+  static Optional<OperationRequest> current(Situation s) {
+    RecoveryRecord recovery = s.origin().recovery();
+    return s.observed().requests().stream()
+        .filter(request -> request.type() == OperationRequest.Type.RECOVER_QUORUM)
+        .filter(request ->
+            recovery == null
+                ? !isOf(s.origin().lastRecovery(), request) && refusal(s, request).isEmpty()
+                : isOf(recovery, request))
+        .findFirst();
+  }
+
+  private static boolean isOf(@Nullable RecoveryRecord recovery, OperationRequest request) {
+    return recovery != null && recovery.requestUid().equals(request.uid());
+  }
+
+  /// The end of a request that has to give way to a recovery.
+  static Optional<Progress> superseded(Situation s, OperationRequest request) {
+    return current(s)
+        .filter(recovery -> !recovery.equals(request))
+        .map(recovery ->
+            request
+                .progress()
+                .to(
+                    Phase.FAILED,
+                    "Superseded",
+                    "StoreOperation %s recovers the cluster from a lost quorum"
+                        .formatted(recovery.name())));
+  }
+
+  static Progress progress(Situation s, OperationRequest request) {
+    RecoveryRecord recovery = s.origin().recovery();
+    RecoveryRecord last = s.origin().lastRecovery();
+    if (recovery != null && isOf(recovery, request)) {
+      Refusal failure = recovery.failure();
+      return failure == null ? running(request, activity(recovery)) : failed(request, failure);
+    }
+    if (last != null && isOf(last, request)) {
+      return followGrowth(s, request, last);
+    }
+    Optional<Refusal> refusal = refusal(s, request);
+    if (refusal.isPresent()) {
+      return failed(request, refusal.get());
+    }
+    boolean mustWait =
+        recovery != null
+            || s.observed().requests().stream().anyMatch(o -> o.runs() && !o.equals(request));
+    return mustWait && !request.runs()
+        ? request.progress().to(Phase.WAITING, "Queued", "waiting for another operation to end")
+        : running(request, "stopping the old members");
+  }
+
+  private static String activity(RecoveryRecord recovery) {
+    return switch (recovery.stage()) {
+      case STOPPING, UNDOING -> "stopping the old members";
+      case COPYING ->
+          "copying the data of %s to %s".formatted(recovery.survivor(), recovery.member());
+      case STARTING -> "starting " + recovery.member();
+      case SWITCHING, DONE, ACKNOWLEDGED ->
+          recovery.member() + " takes the place of the old members; this cannot be undone";
+    };
+  }
+
+  private static Progress followGrowth(Situation s, OperationRequest request, RecoveryRecord done) {
+    return s.hasQuorum() && s.ownVoters().size() >= s.size()
+        ? request.progress().to(Phase.SUCCEEDED, "Succeeded", done.loss())
+        : running(request, "adding members to " + done.member());
+  }
+
+  /// Why the recovery must not begin.
+  private static Optional<Refusal> refusal(Situation s, OperationRequest request) {
+    String id = s.clusterRecord().clusterId();
+    if (!s.clusterRecord().bootstrapped()) {
+      return refuse("NotFormed", "the cluster is not bootstrapped yet");
+    }
+    if (s.desired().upstreamEtcd()) {
+      return refuse("Unsupported", "a recovery needs ctl, which upstream etcd's image lacks");
+    }
+    // Without a recorded ID, only the Job can compare it with the survivor's data.
+    if (id != null && !id.equals(request.confirmedClusterId())) {
+      return refuse(
+          "WrongClusterID",
+          "%s is not the ID of this cluster; kubectl kvorum recover %s shows it"
+              .formatted(request.confirmedClusterId(), s.naming().cluster()));
+    }
+    return quorum(s).or(() -> unusable(s, request.member())).or(() -> endangeredVolume(s));
+  }
+
+  /// The evidence that the cluster has a quorum, or is about to have one.
+  static Optional<Refusal> quorum(Situation s) {
+    List<ObservedMember> members = s.observed().members();
+    if (s.listKnown() || members.stream().anyMatch(ObservedMember::seesLeader)) {
+      return refuse("QuorumAnswers", "the cluster has a leader, so it needs no recovery");
+    }
+    List<ObservedMember> voters =
+        members.stream()
+            .filter(m -> m.record().phase().votes() || (m.seed() && m.record().memberId() == null))
+            .toList();
+    List<ObservedMember> alive = voters.stream().filter(m -> m.answers() || m.isReady()).toList();
+    if (alive.size() < Situation.quorum(Math.max(voters.size(), s.observed().lastVoters()))) {
+      return Optional.empty();
+    }
+    return alive.stream().allMatch(ObservedMember::answers)
+        ? refuse(
+            "QuorumAnswers",
+            "a quorum responds (%s); if it elects no leader, check the network between the members"
+                .formatted(names(alive)))
+        : refuse(
+            "QuorumAlive",
+            ("Kubernetes reports a quorum as alive (%s), although the operator cannot reach all of"
+                    + " it; the store may still be serving")
+                .formatted(names(alive)));
+  }
+
+  /// Why the survivor's data cannot be read.
+  static Optional<Refusal> unusable(Situation s, String name) {
+    ObservedMember survivor = s.member(name);
+    if (survivor == null) {
+      return refuse(
+          "NoSuchMember",
+          "the cluster has no member %s; its members are %s"
+              .formatted(name, names(s.observed().members())));
+    }
+    // A claim that cannot be read now is left to the Job.
+    boolean known = survivor.volume() instanceof ReadResult.Known<VolumeState>;
+    return DataSafety.hasLostData(survivor) || (known && !DataSafety.hasData(survivor))
+        ? refuse(
+            "NoVolume",
+            "the volume of %s is gone, empty or being deleted; choose another survivor, or restore a backup"
+                .formatted(name))
+        : Optional.empty();
+  }
+
+  /// A recovery stops every Pod, and must not destroy a sound copy by that.
+  static Optional<Refusal> endangeredVolume(Situation s) {
+    return s.observed().members().stream()
+        .filter(member -> member.answers() && DataSafety.losesVolumeWithPod(member))
+        .findFirst()
+        .flatMap(member ->
+            refuse(
+                "VolumeDeleted",
+                ("PersistentVolumeClaim %s was deleted, and only its Pod keeps the data; delete"
+                        + " that Pod first if you can do without it")
+                    .formatted(member.name())));
+  }
+
+  /// Why a recovery in progress needs the user.
+  static Optional<String> obstacle(Situation s, RecoveryRecord recovery) {
+    ObservedMember survivor = s.member(recovery.survivor());
+    ObservedMember candidate = s.observed().rescue().candidate();
+    return switch (recovery.stage()) {
+      case STOPPING ->
+          survivor != null
+                  && survivor.pod() instanceof PodState.Present pod
+                  && RecoveryRules.lingers(pod)
+              ? Optional.of(
+                  "the Pod of the survivor %s does not end; check its node"
+                      .formatted(survivor.name()))
+              : Optional.empty();
+      case COPYING ->
+          s.job() instanceof RestoreJobState.Active job && !job.obstacle().isEmpty()
+              ? Optional.of(job.obstacle())
+              : Optional.empty();
+      case STARTING ->
+          candidate != null
+                  && candidate.pod() instanceof PodState.Present pod
+                  && (pod.restarts() > 0 || pod.trouble() != PodState.Trouble.NONE)
+              ? Optional.of(
+                  "Pod %s does not start; see kubectl describe pod %1$s"
+                      .formatted(candidate.name()))
+              : Optional.empty();
+      case UNDOING, SWITCHING, DONE, ACKNOWLEDGED -> Optional.empty();
+    };
+  }
+
+  private static Optional<Refusal> refuse(String reason, String message) {
+    return Optional.of(new Refusal(reason, message));
+  }
+
+  private static Progress running(OperationRequest request, String message) {
+    return new Progress(Phase.RUNNING, "Running", message, request.member(), "");
+  }
+
+  private static Progress failed(OperationRequest request, Refusal why) {
+    return request.progress().to(Phase.FAILED, why.reason(), why.message());
+  }
+
+  private static String names(List<ObservedMember> members) {
+    return members.stream().map(ObservedMember::name).collect(Collectors.joining(", "));
+  }
+}
