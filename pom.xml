@@ -47,6 +47,7 @@
     <bouncycastle.version>1.82</bouncycastle.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <cel.version>0.13.1</cel.version>
+    <cron-utils.version>9.2.1</cron-utils.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <errorprone.version>2.50.0</errorprone.version>
@@ -160,6 +161,11 @@
         <groupId>dev.cel</groupId>
         <artifactId>cel</artifactId>
         <version>${cel.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.cronutils</groupId>
+        <artifactId>cron-utils</artifactId>
+        <version>${cron-utils.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

@@ -363,6 +363,10 @@ spec:
                     description: Time of the verification.
                     type: string
                 type: object
+              warning:
+                description: What went wrong after the backup was saved, such as a
+                  failed deletion of old ones.
+                type: string
             type: object
         required:
         - spec

@@ -48,7 +48,7 @@ public record StoreBackupScheduleSpec(
             "Which full backups are kept, each with its deltas. The newest and the newest verified one always are. Default: the last 3, 7 daily and 4 weekly.")
         @Nullable Retention retention,
     @JsonPropertyDescription(
-            "If true, the schedule continues the backups of a schedule with another name, and applies its own retention to them.")
+            "If true, the schedule continues the backups of a schedule with another name.")
         @Nullable Boolean takeOver,
     @Size(max = 16)
         @Pattern("^(Retain|Delete)$")

@@ -39,4 +39,39 @@ public record StoreBackupStatus(
     @JsonPropertyDescription("Time of that revision.") @Nullable String oldestTime,
     @JsonPropertyDescription(
             "The newest verification in the destination. It is of this backup if the revisions are equal.")
-        @Nullable BackupProof verified) {}
+        @Nullable BackupProof verified,
+    @JsonPropertyDescription(
+            "What went wrong after the backup was saved, such as a failed deletion of old ones.")
+        @Nullable String warning) {
+
+  public static final StoreBackupStatus EMPTY =
+      new StoreBackupStatus(
+          null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
+          null, null);
+
+  /// The same result in another phase.
+  public StoreBackupStatus in(
+      @Nullable String newPhase,
+      @Nullable List<Condition> newConditions,
+      @Nullable String started,
+      @Nullable String completed) {
+    return new StoreBackupStatus(
+        newPhase,
+        newConditions,
+        started,
+        completed,
+        kind,
+        clusterID,
+        name,
+        uri,
+        sizeBytes,
+        sha256,
+        revision,
+        time,
+        gap,
+        oldestRevision,
+        oldestTime,
+        verified,
+        warning);
+  }
+}

@@ -10,6 +10,10 @@ import io.javaoperatorsdk.operator.api.config.ConfigurationServiceOverrider;
 import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
 import io.javaoperatorsdk.operator.processing.event.rate.LinearRateLimiter;
 import io.javaoperatorsdk.operator.processing.retry.GenericRetry;
+import io.kvorum.operator.act.EventRecorder;
+import io.kvorum.operator.backup.BackupClusters;
+import io.kvorum.operator.backup.BackupReconciler;
+import io.kvorum.operator.backup.ScheduleReconciler;
 import io.kvorum.operator.client.KubernetesClients;
 import io.kvorum.operator.metrics.OperatorMetrics;
 import io.kvorum.operator.process.HealthServer;
@@ -25,6 +29,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.ParameterException;
@@ -50,6 +55,8 @@ public final class Main {
 
   /// How long DNS results are cached. A recreated Pod gets a new address.
   private static final String NAME_SECONDS = "1";
+
+  private static final Duration BACKUP_CHECK_INTERVAL = Duration.ofSeconds(30);
 
   private Main() {}
 
@@ -96,10 +103,16 @@ public final class Main {
     }
     var leadership = new LeaderElection(client, options);
     var metrics = new OperatorMetrics(InstantSource.system());
+    var stores = new AdminClient();
     var reconciler =
-        new ClusterReconciler(
-            client, new AdminClient(), options.reconcilerConfig(watchesNodes), metrics);
+        new ClusterReconciler(client, stores, options.reconcilerConfig(watchesNodes), metrics);
     Operator operator = operator(client, reconciler, leadership, options, metrics);
+    String missing = prerequisites.missingForBackups();
+    if (missing.isEmpty()) {
+      registerBackups(operator, client, stores, options, metrics);
+    } else {
+      LOG.warn("no backups are made: {}", missing);
+    }
     var started = new AtomicBoolean();
     var health = new HealthServer(options, () -> !started.get() || isAlive(operator), started::get);
     health.serve(metrics);
@@ -111,6 +124,42 @@ public final class Main {
         options.identity(),
         health.port(),
         options.namespaces().isEmpty() ? "all" : String.join(", ", options.namespaces()));
+    if (!missing.isEmpty()) {
+      Thread.ofVirtual().start(() -> restartForBackups(prerequisites));
+    }
+  }
+
+  /// Exits when backups have become possible. A running operator cannot take on more reconcilers,
+  /// so Kubernetes must start it again.
+  private static void restartForBackups(StartupChecks prerequisites) {
+    while (true) {
+      LockSupport.parkNanos(BACKUP_CHECK_INTERVAL.toNanos());
+      try {
+        if (prerequisites.missingForBackups().isEmpty()) {
+          LOG.info("the CRDs and permissions for backups are there now; restarting to use them");
+          System.exit(0);
+        }
+      } catch (KubernetesClientException e) {
+        LOG.debug("could not check the prerequisites of backups", e);
+      }
+    }
+  }
+
+  private static void registerBackups(
+      Operator operator,
+      KubernetesClient client,
+      AdminClient stores,
+      OperatorOptions options,
+      OperatorMetrics metrics) {
+    var clusters = new BackupClusters(client, options.podPolicy(), stores.revisions());
+    var events = new EventRecorder(client, options.identity());
+    InstantSource clock = InstantSource.system();
+    operator.register(
+        new BackupReconciler(client, clusters, events, clock),
+        overrider -> configure(overrider, options));
+    operator.register(
+        new ScheduleReconciler(client, clusters, events, metrics.backups(), clock),
+        overrider -> configure(overrider, options));
   }
 
   /// A signal is the normal way to stop, so the exit code is 0.

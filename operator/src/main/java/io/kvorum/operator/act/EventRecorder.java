@@ -3,6 +3,7 @@ package io.kvorum.operator.act;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.EventBuilder;
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.StoreCluster;
@@ -43,6 +44,11 @@ public final class EventRecorder {
     }
   }
 
+  /// Records an Event about any object.
+  public void record(HasMetadata about, boolean warning, String reason, String message) {
+    write(event(about, warning ? "Warning" : "Normal", reason, message));
+  }
+
   /// Records a Warning for each problem that is in the new status but not in the old one.
   public void warn(StoreCluster cluster, StoreClusterStatus now) {
     List<String> before = troubles(cluster.getStatus()).map(Condition::getReason).toList();
@@ -69,19 +75,19 @@ public final class EventRecorder {
     }
   }
 
-  private Event event(StoreCluster cluster, String type, String reason, String message) {
+  private Event event(HasMetadata about, String type, String reason, String message) {
     String now = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
     return new EventBuilder()
         .withNewMetadata()
-        .withGenerateName(cluster.getMetadata().getName() + "-")
-        .withNamespace(cluster.getMetadata().getNamespace())
+        .withGenerateName(about.getMetadata().getName() + "-")
+        .withNamespace(about.getMetadata().getNamespace())
         .endMetadata()
         .withNewInvolvedObject()
-        .withApiVersion(cluster.getApiVersion())
-        .withKind(cluster.getKind())
-        .withName(cluster.getMetadata().getName())
-        .withNamespace(cluster.getMetadata().getNamespace())
-        .withUid(cluster.getMetadata().getUid())
+        .withApiVersion(about.getApiVersion())
+        .withKind(about.getKind())
+        .withName(about.getMetadata().getName())
+        .withNamespace(about.getMetadata().getNamespace())
+        .withUid(about.getMetadata().getUid())
         .endInvolvedObject()
         .withType(type)
         .withReason(reason)

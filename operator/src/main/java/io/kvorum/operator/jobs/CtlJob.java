@@ -94,6 +94,12 @@ public final class CtlJob {
     return joined(CLAIMS + volume.claimName(), volume.subPath());
   }
 
+  /// What tells one destination from another. Credentials are no part of it.
+  public static String location(BackupDestination destination) {
+    String endpoint = destination.s3() == null ? null : destination.s3().endpoint();
+    return uri(destination) + (endpoint == null ? "" : " at " + endpoint.replaceFirst("/$", ""));
+  }
+
   private static String joined(String top, @Nullable String path) {
     return (top + "/" + Objects.requireNonNullElse(path, "")).replaceFirst("/$", "");
   }

@@ -77,6 +77,7 @@ public final class Main {
             .addSubcommand(new RecoverCommand(api, out))
             .addSubcommand(new HoldCommand.Hold(api, out))
             .addSubcommand(new HoldCommand.Release(api, out))
+            .addSubcommand(new BackupCommand(api, out))
             .addSubcommand(new LogsCommand(api, out))
             .addSubcommand(new ReportCommand(api, out))
             .setCaseInsensitiveEnumValuesAllowed(true)

@@ -29,24 +29,8 @@ abstract class OperationCommand implements Callable<Integer> {
   /// Keeps a finished operation long enough to inspect it the next day.
   static final int TTL_SECONDS = 24 * 60 * 60;
 
-  private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(15);
-
   @Mixin final OutputOption output = new OutputOption();
-
-  @Option(
-      names = "--wait",
-      arity = "0..1",
-      paramLabel = "true|false",
-      fallbackValue = "true",
-      description = "Wait for the operation to finish. Use --wait=false to return immediately.")
-  boolean waitForEnd = true;
-
-  @Option(
-      names = "--timeout",
-      paramLabel = "DURATION",
-      converter = Span.class,
-      description = "How long to wait, such as 90s or 1h. Default: 15m.")
-  @Nullable Duration timeout;
+  @Mixin final WaitOptions waiting = new WaitOptions();
 
   final PluginClient api;
   final PrintWriter out;
@@ -184,7 +168,7 @@ abstract class OperationCommand implements Callable<Integer> {
             .build());
     StoreOperation operation = api.client().resource(wanted).create();
     say("storeoperation.kvorum.io/%s created".formatted(PluginClient.name(operation)));
-    if (waitForEnd) {
+    if (waiting.waitForEnd) {
       operation = follow(operation);
     }
     output.print(out, operation, "");
@@ -197,7 +181,7 @@ abstract class OperationCommand implements Callable<Integer> {
   }
 
   private StoreOperation follow(StoreOperation created) throws InterruptedException {
-    Instant limit = Instant.now().plus(Objects.requireNonNullElse(timeout, DEFAULT_TIMEOUT));
+    Instant limit = waiting.limit();
     OperationRequest.Progress shown = OperationRequest.Progress.NONE;
     while (Instant.now().isBefore(limit)) {
       StoreOperation operation = api.client().resource(created).get();

@@ -5,11 +5,13 @@ import io.fabric8.kubernetes.api.model.NamedContext;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.crds.StoreBackup;
+import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreOperation;
+import io.kvorum.crds.StoreOperationSpec;
 import io.kvorum.operator.client.KubernetesClients;
 import io.kvorum.operator.client.OperatorVersion;
-import io.kvorum.operator.observe.OperationMapper;
 import io.kvorum.operator.pods.ApiRejection;
 import io.kvorum.operator.pods.Labels;
 import java.net.HttpURLConnection;
@@ -18,6 +20,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -137,14 +140,7 @@ final class PluginClient implements AutoCloseable {
   }
 
   List<StoreOperation> operations(StoreCluster cluster) {
-    return client()
-        .resources(StoreOperation.class)
-        .inNamespace(cluster.getMetadata().getNamespace())
-        .list()
-        .getItems()
-        .stream()
-        .filter(operation -> OperationMapper.cluster(operation).equals(name(cluster)))
-        .toList();
+    return referring(StoreOperation.class, cluster, each -> each.getSpec().clusterRef());
   }
 
   /// The operations, or none if the caller may not read them.
@@ -157,6 +153,42 @@ final class PluginClient implements AutoCloseable {
       }
       throw e;
     }
+  }
+
+  List<StoreBackupSchedule> schedules(StoreCluster cluster) {
+    return referring(StoreBackupSchedule.class, cluster, each -> each.getSpec().clusterRef());
+  }
+
+  List<StoreBackup> backups(StoreCluster cluster) {
+    return referring(StoreBackup.class, cluster, each -> each.getSpec().clusterRef());
+  }
+
+  /// The schedules, or none if the caller may not read them or their CRD is not installed.
+  List<StoreBackupSchedule> visibleSchedules(StoreCluster cluster) {
+    try {
+      return schedules(cluster);
+    } catch (KubernetesClientException e) {
+      if (e.getCode() == HttpURLConnection.HTTP_FORBIDDEN
+          || e.getCode() == HttpURLConnection.HTTP_NOT_FOUND) {
+        return List.of();
+      }
+      throw e;
+    }
+  }
+
+  private <T extends HasMetadata> List<T> referring(
+      Class<T> type,
+      StoreCluster cluster,
+      Function<T, StoreOperationSpec.@Nullable ClusterRef> reference) {
+    var wanted = new StoreOperationSpec.ClusterRef(name(cluster));
+    return client()
+        .resources(type)
+        .inNamespace(cluster.getMetadata().getNamespace())
+        .list()
+        .getItems()
+        .stream()
+        .filter(each -> wanted.equals(reference.apply(each)))
+        .toList();
   }
 
   static String name(HasMetadata object) {

@@ -73,7 +73,7 @@ final class RecoverCommand extends OperationCommand {
     if (choice == null) {
       RecoveryView view =
           new SurvivorSurvey(api, found)
-              .take(Objects.requireNonNullElse(timeout, INSPECTION_LIMIT));
+              .take(Objects.requireNonNullElse(waiting.timeout, INSPECTION_LIMIT));
       output.print(out, view, view.text());
       return 0;
     }

@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.TailPrettyLoggable;
@@ -16,6 +17,7 @@ import io.kvorum.crds.StoreMember;
 import io.kvorum.operator.client.OperatorVersion;
 import io.kvorum.operator.observe.OperationMapper;
 import io.kvorum.operator.plan.Naming;
+import io.kvorum.operator.pods.Labels;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -29,8 +31,11 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -95,7 +100,11 @@ final class ReportCommand implements Runnable {
   private void collect(StoreCluster cluster, Instant now) {
     addObjects("storecluster", () -> List.of(cluster));
     var operations = addObjects("storeoperations", () -> api.operations(cluster));
-    files.put("status.txt", StatusView.of(cluster, OperationMapper.requests(operations)).text(now));
+    var schedules = addObjects("storebackupschedules", () -> api.schedules(cluster));
+    var backups = addObjects("storebackups", () -> api.backups(cluster));
+    files.put(
+        "status.txt",
+        StatusView.of(cluster, OperationMapper.requests(operations)).with(schedules).text(now));
     for (Class<? extends HasMetadata> type :
         List.of(
             StoreMember.class,
@@ -105,7 +114,15 @@ final class ReportCommand implements Runnable {
             PodDisruptionBudget.class)) {
       addObjects(HasMetadata.getPlural(type), () -> api.objects(type, cluster));
     }
-    addObjects("events", () -> events(cluster));
+    var jobs = addObjects("jobs/jobs", () -> ofJobs(Job.class, cluster));
+    var jobPods = addObjects("jobs/pods", () -> ofJobs(Pod.class, cluster));
+    jobPods.forEach(pod -> addLogs("jobs/logs", pod));
+    Set<String> related =
+        Stream.<List<? extends HasMetadata>>of(schedules, backups, jobs, jobPods)
+            .flatMap(List::stream)
+            .map(PluginClient::name)
+            .collect(Collectors.toSet());
+    addObjects("events", () -> events(cluster, related));
     addObjects("pods", () -> api.objects(Pod.class, cluster)).forEach(pod -> addLogs("logs", pod));
     addObjects("operator/pods", this::operators).forEach(pod -> addLogs("operator/logs", pod));
     add(
@@ -119,13 +136,25 @@ final class ReportCommand implements Runnable {
     }
   }
 
-  /// The Events of the cluster and of its members' Pods and claims, including former members.
-  private List<Event> events(StoreCluster cluster) {
+  private <T extends HasMetadata> List<T> ofJobs(Class<T> type, StoreCluster cluster) {
+    return api.client()
+        .resources(type)
+        .inNamespace(api.namespace())
+        .withLabel(Labels.JOB_OF, PluginClient.name(cluster))
+        .list()
+        .getItems();
+  }
+
+  /// The Events of the cluster, of its members' Pods and claims, including former members, and of
+  /// the related objects.
+  private List<Event> events(StoreCluster cluster, Set<String> related) {
     var naming = new Naming(PluginClient.name(cluster), api.namespace());
     return api.client().v1().events().inNamespace(naming.namespace()).list().getItems().stream()
         .filter(event -> {
           String about = String.valueOf(event.getInvolvedObject().getName());
-          return about.equals(naming.cluster()) || naming.serial(about).isPresent();
+          return about.equals(naming.cluster())
+              || naming.serial(about).isPresent()
+              || related.contains(about);
         })
         .toList();
   }

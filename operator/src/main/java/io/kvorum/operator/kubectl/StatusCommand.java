@@ -53,7 +53,9 @@ final class StatusCommand implements Callable<Integer> {
 
   private List<StatusView> look() {
     return selection.clusters(api).stream()
-        .map(each -> StatusView.of(each, OperationMapper.requests(api.visibleOperations(each))))
+        .map(each ->
+            StatusView.of(each, OperationMapper.requests(api.visibleOperations(each)))
+                .with(api.visibleSchedules(each)))
         .toList();
   }
 

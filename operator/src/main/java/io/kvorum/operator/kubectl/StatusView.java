@@ -2,6 +2,7 @@ package io.kvorum.operator.kubectl;
 
 import io.fabric8.kubernetes.api.model.Condition;
 import io.kvorum.crds.MemberStatus;
+import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.plan.OperationRequest;
@@ -42,6 +43,13 @@ public record StatusView(
         next(cluster, status),
         details(status, operations),
         members(status));
+  }
+
+  /// A copy with a line for each schedule.
+  StatusView with(List<StoreBackupSchedule> schedules) {
+    List<String> lines =
+        Stream.concat(details.stream(), schedules.stream().map(BackupCommand::line)).toList();
+    return new StatusView(namespace, name, verdict, summary, next, lines, members);
   }
 
   static List<MemberStatus> members(@Nullable StoreClusterStatus status) {

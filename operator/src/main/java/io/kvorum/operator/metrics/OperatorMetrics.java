@@ -71,6 +71,8 @@ public final class OperatorMetrics implements Metrics {
           "Number of steps that failed or were rejected.",
           "reason");
 
+  private final BackupMetrics backups = new BackupMetrics(registry);
+
   /// The controller of StoreClusters, once it is registered.
   private volatile @Nullable Controller<?> controller;
 
@@ -102,6 +104,10 @@ public final class OperatorMetrics implements Metrics {
   private boolean leads() {
     Controller<?> registered = controller;
     return registered != null && registered.getEventProcessor().isRunning();
+  }
+
+  public BackupMetrics backups() {
+    return backups;
   }
 
   /// The response body of `/metrics`.

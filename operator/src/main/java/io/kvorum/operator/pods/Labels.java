@@ -49,6 +49,9 @@ public final class Labels {
   /// On a claim that a recovery has kept: the cluster ID of its data.
   public static final String FORMER_CLUSTER_ID = "kvorum.io/former-cluster-id";
 
+  /// On a StoreBackup: the name of the schedule that created it.
+  public static final String SCHEDULE = "kvorum.io/schedule";
+
   public static final String RESERVED_PREFIX = "kvorum.io/";
 
   /// Delays the deletion of a StoreCluster until the operator has applied the retention policy.

@@ -214,7 +214,7 @@ public final class OperatorOptions {
     return new ClusterReconciler.Config(identity(), podPolicy(), renewals(), watchesNodes);
   }
 
-  PodPolicy podPolicy() {
+  public PodPolicy podPolicy() {
     return new PodPolicy(storeRepository, List.copyOf(allowedImages), allowPodOverrides);
   }
 }

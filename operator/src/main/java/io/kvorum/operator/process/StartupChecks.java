@@ -11,7 +11,8 @@ import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kvorum.crds.Api;
-import io.kvorum.crds.StoreCluster;
+import io.kvorum.crds.StoreBackup;
+import io.kvorum.crds.StoreBackupSchedule;
 import io.kvorum.operator.pods.ApiRejection;
 import io.kvorum.operator.reconcile.Informers;
 import java.net.ConnectException;
@@ -46,11 +47,7 @@ public final class StartupChecks {
 
   public void check() throws Missing {
     try {
-      checkDefinitions();
-      for (String namespace :
-          options.namespaces().isEmpty() ? Set.of(EVERYWHERE) : options.namespaces()) {
-        checkRights(namespace, toWatch());
-      }
+      checkWatching(Informers.WATCHED);
       if (options.electLeader()) {
         checkRights(options.leaseNamespace(), toLead());
       }
@@ -58,6 +55,28 @@ public final class StartupChecks {
       throw new Missing(
           "the Kubernetes API at %s %s; check KUBECONFIG, or the Pod's service account and network"
               .formatted(client.getMasterUrl(), trouble(e)));
+    }
+  }
+
+  /// What is missing for backups; empty if nothing is. Clusters run without it, so that the
+  /// operator can be upgraded before its CRDs and roles.
+  ///
+  /// @throws KubernetesClientException if the API server does not answer
+  public String missingForBackups() {
+    try {
+      checkWatching(List.of(StoreBackup.class, StoreBackupSchedule.class));
+      return "";
+    } catch (Missing e) {
+      return String.valueOf(e.getMessage());
+    }
+  }
+
+  /// Checks that the types can be watched, and that the status of the first can be written.
+  private void checkWatching(List<Class<? extends HasMetadata>> types) throws Missing {
+    checkDefinitions(types);
+    for (String namespace :
+        options.namespaces().isEmpty() ? Set.of(EVERYWHERE) : options.namespaces()) {
+      checkRights(namespace, toWatch(types));
     }
   }
 
@@ -72,14 +91,14 @@ public final class StartupChecks {
     return "is unreachable (" + cause + ")";
   }
 
-  private void checkDefinitions() throws Missing {
+  private void checkDefinitions(List<Class<? extends HasMetadata>> types) throws Missing {
     APIResourceList group = client.getApiResources(Api.GROUP + "/" + Api.VERSION);
     List<String> served =
         group == null
             ? List.of()
             : group.getResources().stream().map(APIResource::getName).toList();
     String missing =
-        Informers.WATCHED.stream()
+        types.stream()
             .filter(type -> Api.GROUP.equals(HasMetadata.getGroup(type)))
             .filter(type -> !served.contains(HasMetadata.getPlural(type)))
             .map(HasMetadata::getFullResourceName)
@@ -92,13 +111,13 @@ public final class StartupChecks {
     }
   }
 
-  private static List<ResourceAttributes> toWatch() {
+  private static List<ResourceAttributes> toWatch(List<Class<? extends HasMetadata>> types) {
     var rights = new ArrayList<ResourceAttributes>();
-    for (Class<?> type : Informers.WATCHED) {
+    for (Class<?> type : types) {
       rights.add(right("list", type).build());
       rights.add(right("watch", type).build());
     }
-    rights.add(right("update", StoreCluster.class).withSubresource("status").build());
+    rights.add(right("update", types.getFirst()).withSubresource("status").build());
     return rights;
   }
 

@@ -68,11 +68,18 @@ public final class AdminClient implements AutoCloseable {
   private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
   private final Map<MemberEndpoint, ManagedChannel> channels = new ConcurrentHashMap<>();
 
+  private final SeenRevisions revisions = new SeenRevisions();
+
   /// The result of a Status call: a reply, or the reason why there is none.
   public sealed interface StatusOutcome {
     record Replied(StatusReply reply) implements StatusOutcome {}
 
     record Silent(String why) implements StatusOutcome {}
+  }
+
+  /// The revisions in the replies to [#statuses].
+  public SeenRevisions revisions() {
+    return revisions;
   }
 
   /// Calls all members in parallel, so it takes no longer than the slowest call.
@@ -105,7 +112,13 @@ public final class AdminClient implements AutoCloseable {
             .withDeadlineAfter(DEADLINE_MILLIS, TimeUnit.MILLISECONDS)
             .status(StatusRequest.getDefaultInstance());
     return Futures.transform(
-        answer, response -> reply(response, Objects.requireNonNull(trailers.get())), Runnable::run);
+        answer,
+        response -> {
+          StatusReply reply = reply(response, Objects.requireNonNull(trailers.get()));
+          revisions.note(endpoint.host(), reply.clusterId(), response.getHeader().getRevision());
+          return reply;
+        },
+        Runnable::run);
   }
 
   private StatusOutcome await(MemberEndpoint endpoint, ListenableFuture<StatusReply> call) {

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -105,6 +106,55 @@ final class PluginMainTest {
         .startsWith(
             "team/demo is Healthy: 1 of 1 voters are healthy, and none may fail. Next: nothing");
     assertThat(server.getLastRequest().getHeader("Authorization")).isEqualTo("Bearer from-exec");
+  }
+
+  private static final String SCHEDULE =
+      """
+      {"apiVersion": "kvorum.io/v1alpha1", "kind": "StoreBackupSchedule", "metadata": {"name": "nightly", "namespace": "team"},
+       "spec": {"clusterRef": {"name": "demo"}, "schedule": "0 2 * * *", "onDelete": "Delete", "destination": {"s3": {"bucket": "safe"}}},
+       "status": {"lastBackup": {"revision": 7, "time": "2026-01-02T03:04:05Z"},
+         "conditions": [{"type": "Ready", "status": "False", "reason": "AccessDenied", "message": "check Secret keys"}]}}
+      """;
+
+  @Test
+  void status_hasALineForEachSchedule() {
+    answer(OURS + "storebackupschedules", 200, list(SCHEDULE));
+
+    assertThat(run("status").out())
+        .contains(
+            "StoreBackupSchedule nightly: saved revision 7 of 2026-01-02T03:04:05Z; not verified;"
+                + " AccessDenied: check Secret keys\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"Succeeded, 0, Succeeded: its words", "Failed, 1, StoreBackup now failed: its words"})
+  void backup_goesToTheSchedulesDestination_andTellsTheEnd(String phase, int code, String said) {
+    String backup =
+        """
+        {"apiVersion": "kvorum.io/v1alpha1", "kind": "StoreBackup", "metadata": {"name": "now", "namespace": "team"},
+         "status": {"phase": "%s", "conditions": [{"type": "Ready", "reason": "Any", "message": "its words"}]}}
+        """
+            .formatted(phase);
+    var sent = new AtomicReference<String>();
+    answer(OURS + "storebackupschedules", 200, list(SCHEDULE));
+    answer(OURS + "storebackups/now", 200, backup);
+    server
+        .expect()
+        .post()
+        .withPath(OURS + "storebackups")
+        .andReply(
+            201,
+            request -> {
+              sent.set(request.getUtf8Body());
+              return backup;
+            })
+        .once();
+
+    Result result = run("backup demo");
+
+    assertThat(result.code()).as(result.err()).isEqualTo(code);
+    assertThat(result.out() + result.err()).contains(said);
+    assertThat(sent.get()).contains("\"bucket\":\"safe\"").doesNotContain("onDelete");
   }
 
   @Test

@@ -1,0 +1,81 @@
+package io.kvorum.operator.backup;
+
+import io.kvorum.crds.BackupDestination;
+import io.kvorum.crds.StoreBackup;
+import io.kvorum.crds.StoreBackupSpec;
+import io.kvorum.operator.jobs.CtlJob;
+import io.kvorum.operator.pods.ClusterSettings;
+import io.kvorum.operator.schedule.BackupSource;
+import io.kvorum.operator.schedule.BackupType;
+import io.kvorum.operator.schedule.ScheduleSettings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+
+/// Builds the Jobs that make, verify and delete the backups of one cluster.
+final class BackupCommands {
+
+  private final ClusterSettings settings;
+  private final BackupSource source;
+
+  BackupCommands(ClusterSettings settings, BackupSource source) {
+    this.settings = settings;
+    this.source = source;
+  }
+
+  /// The Job of a StoreBackup. With its UID as the ID, a second Job finds the first one's backup.
+  CtlJob backup(StoreBackup backup, Optional<ScheduleSettings> schedule) {
+    StoreBackupSpec spec = backup.getSpec();
+    BackupType type = BackupType.of(spec.type());
+    CtlJob job =
+        job(spec, type == BackupType.VERIFY ? List.of("backup", "verify") : List.of("backup"));
+    job.connect(source.members(), spec.authSecretRef());
+    job.flag("id", backup.getMetadata().getUid());
+    job.flag("work-dir", CtlJob.WORK_DIR);
+    job.flag("delta", type == BackupType.DELTA ? true : null);
+    // Only a schedule comes back for the history that is held.
+    job.flag(
+        "hold-bytes",
+        schedule
+            .filter(each -> each.wantsDeltas() && source.hasDeltas())
+            .map(ScheduleSettings::heldBytes)
+            .orElse(0L));
+    schedule.ifPresent(each -> {
+      job.flag("owner", each.owner());
+      job.flag("take-over", each.spec().takeOver());
+      each.retention().forEach(job::flag);
+    });
+    return job;
+  }
+
+  CtlJob delete(StoreBackup backup) {
+    CtlJob job = job(backup.getSpec(), List.of("backup", "delete"));
+    job.flag("cluster-id", backup.getStatus().clusterID());
+    job.flag("name", backup.getStatus().name());
+    return job;
+  }
+
+  CtlJob deleteAll(ScheduleSettings schedule, String clusterId) {
+    CtlJob job = job(schedule.run(BackupType.FULL), List.of("backup", "delete"));
+    job.flag("cluster-id", clusterId);
+    job.flag("all", true);
+    job.flag("owner", schedule.owner());
+    return job;
+  }
+
+  CtlJob release(ScheduleSettings schedule) {
+    CtlJob job = job(schedule.run(BackupType.FULL), List.of("backup", "release"));
+    job.connect(source.members(), schedule.spec().authSecretRef());
+    return job;
+  }
+
+  private CtlJob job(StoreBackupSpec spec, List<String> words) {
+    BackupDestination destination = Objects.requireNonNull(spec.destination());
+    var command = new ArrayList<>(words);
+    command.add(CtlJob.uri(destination));
+    var job = new CtlJob(settings, spec.job(), command);
+    job.reach(destination);
+    return job;
+  }
+}

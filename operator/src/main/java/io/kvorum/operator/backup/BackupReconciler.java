@@ -1,0 +1,218 @@
+package io.kvorum.operator.backup;
+
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.OwnerReference;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.javaoperatorsdk.operator.api.reconciler.Context;
+import io.javaoperatorsdk.operator.api.reconciler.ControllerConfiguration;
+import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
+import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
+import io.kvorum.crds.StoreBackup;
+import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreBackupStatus;
+import io.kvorum.operator.act.EventRecorder;
+import io.kvorum.operator.act.StepExecutor;
+import io.kvorum.operator.jobs.CtlJob;
+import io.kvorum.operator.jobs.JobState;
+import io.kvorum.operator.jobs.Jobs;
+import io.kvorum.operator.schedule.BackupConditions;
+import io.kvorum.operator.schedule.BackupPhase;
+import io.kvorum.operator.schedule.Finding;
+import io.kvorum.operator.schedule.ScheduleSettings;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/// Runs the Job of a StoreBackup, and reports its result.
+///
+/// It reads the StoreBackup from the API server: a cache could show a finished one as unfinished
+/// after its Job was deleted.
+@ControllerConfiguration(name = "storebackup", fieldManager = StepExecutor.FIELD_MANAGER)
+public final class BackupReconciler implements Reconciler<StoreBackup> {
+
+  /// How long the Job of a failed backup stays, for its log.
+  private static final Duration FAILED_JOB_TTL = Duration.ofDays(1);
+
+  private final KubernetesClient client;
+  private final BackupClusters clusters;
+  private final EventRecorder events;
+  private final InstantSource clock;
+  private final BackupObjects objects;
+
+  /// Held from the look at the queue until the start is saved, so that two cannot start together.
+  private final Object queue = new Object();
+
+  public BackupReconciler(
+      KubernetesClient client, BackupClusters clusters, EventRecorder events, InstantSource clock) {
+    this.client = client;
+    this.clusters = clusters;
+    this.events = events;
+    this.clock = clock;
+    this.objects = new BackupObjects(client, events);
+  }
+
+  @Override
+  public UpdateControl<StoreBackup> reconcile(StoreBackup cached, Context<StoreBackup> context) {
+    UpdateControl<StoreBackup> control = UpdateControl.noUpdate();
+    return pass(cached).map(control::rescheduleAfter).orElse(control);
+  }
+
+  /// Takes one step, and returns the time until the next.
+  Optional<Duration> pass(StoreBackup cached) {
+    StoreBackup backup = client.resource(cached).get();
+    if (backup == null) {
+      return Optional.empty();
+    }
+    if (backup.isMarkedForDeletion()) {
+      return finish(backup);
+    }
+    backup = objects.setFinalizer(backup, deletesData(backup));
+    if (!BackupPhase.of(backup.getStatus()).isFinal()) {
+      backup = advance(backup);
+    }
+    return BackupPhase.of(backup.getStatus()).isFinal()
+        ? expire(backup)
+        : Optional.of(BackupObjects.JOB_POLL_INTERVAL);
+  }
+
+  private StoreBackup advance(StoreBackup backup) {
+    Instant now = clock.instant();
+    var jobs = new Jobs(client, backup);
+    String name = BackupRules.jobName(backup);
+    JobState state = jobs.state(name, now);
+    BackupClusters.Found cluster = cluster(backup);
+    Optional<StoreBackupSchedule> schedule = schedule(backup);
+    boolean orphaned = owner(backup).isPresent() && schedule.isEmpty();
+    CtlJob command =
+        cluster
+            .commands()
+            .backup(
+                backup, schedule.map(ScheduleSettings::new).filter(each -> covers(each, backup)));
+    Function<String, BackupRules.Facts> facts =
+        ahead ->
+            new BackupRules.Facts(
+                now, state, cluster.source(), cluster.exists(), orphaned, ahead, command.refusal());
+    if (BackupRules.status(backup).startedAt() == null) {
+      return enqueue(backup, facts, command);
+    }
+    return perform(backup, facts.apply(""), command);
+  }
+
+  private StoreBackup enqueue(
+      StoreBackup backup, Function<String, BackupRules.Facts> facts, CtlJob command) {
+    synchronized (queue) {
+      List<StoreBackup> all =
+          client
+              .resources(StoreBackup.class)
+              .inNamespace(backup.getMetadata().getNamespace())
+              .list()
+              .getItems();
+      return perform(backup, facts.apply(BackupRules.ahead(backup, all)), command);
+    }
+  }
+
+  private StoreBackup perform(StoreBackup backup, BackupRules.Facts facts, CtlJob command) {
+    BackupStep step = BackupRules.next(backup, facts);
+    StoreBackup saved = save(backup, BackupRules.status(backup, step, facts.now()));
+    String name = BackupRules.jobName(backup);
+    if (step instanceof BackupStep.Stop) {
+      new Jobs(client, backup).delete(name);
+    } else if (step instanceof BackupStep.Start) {
+      Job job = command.build(backup, name);
+      job.getSpec().setTtlSecondsAfterFinished(Math.toIntExact(FAILED_JOB_TTL.toSeconds()));
+      String refusal = objects.create(backup, job);
+      if (!refusal.isEmpty()) {
+        return perform(saved, facts.refused(refusal), command);
+      }
+    }
+    return saved;
+  }
+
+  private StoreBackup save(StoreBackup backup, StoreBackupStatus status) {
+    StoreBackupStatus before = BackupRules.status(backup);
+    if (status.equals(before)) {
+      return backup;
+    }
+    backup.setStatus(status);
+    StoreBackup saved = client.resource(backup).updateStatus();
+    Finding finding = BackupConditions.finding(status.conditions(), "Ready");
+    boolean stalled = BackupConditions.holds(status.conditions(), "Stalled");
+    boolean isNew =
+        !finding.reason().equals(BackupConditions.finding(before.conditions(), "Ready").reason());
+    if (BackupPhase.of(status).isFinal() || (stalled && isNew)) {
+      events.record(
+          saved, stalled || status.warning() != null, finding.reason(), finding.message());
+    }
+    return saved;
+  }
+
+  /// Deletes the Job of a success, whose Pod still holds its volumes, and the object after its TTL.
+  private Optional<Duration> expire(StoreBackup backup) {
+    if (BackupPhase.of(backup.getStatus()) == BackupPhase.SUCCEEDED) {
+      new Jobs(client, backup).delete(BackupRules.jobName(backup));
+    }
+    Integer ttl = backup.getSpec().ttlSecondsAfterFinished();
+    String completed = backup.getStatus().completedAt();
+    if (ttl == null || completed == null) {
+      return Optional.empty();
+    }
+    Duration left = Duration.between(clock.instant(), Instant.parse(completed).plusSeconds(ttl));
+    if (left.isPositive()) {
+      return Optional.of(left);
+    }
+    // Lock the version, so that a new backup with the same name is not deleted.
+    client.resource(backup).lockResourceVersion(backup.getMetadata().getResourceVersion()).delete();
+    return Optional.empty();
+  }
+
+  private Optional<Duration> finish(StoreBackup deleted) {
+    StoreBackupStatus status = BackupRules.status(deleted);
+    // A run that found nothing new names the backup of an earlier run.
+    boolean hasData = status.name() != null && !"None".equals(status.kind());
+    if (deleted.hasFinalizer(BackupObjects.FINALIZER)
+        && deletesData(deleted)
+        && hasData
+        && !objects.deleteData(
+            deleted, cluster(deleted).commands().delete(deleted), clock.instant())) {
+      return Optional.of(BackupObjects.JOB_POLL_INTERVAL);
+    }
+    objects.setFinalizer(deleted, false);
+    return Optional.empty();
+  }
+
+  private static boolean deletesData(StoreBackup backup) {
+    return "Delete".equals(backup.getSpec().onDelete());
+  }
+
+  private BackupClusters.Found cluster(StoreBackup backup) {
+    return clusters.find(backup.getMetadata().getNamespace(), BackupRules.cluster(backup));
+  }
+
+  private Optional<StoreBackupSchedule> schedule(StoreBackup backup) {
+    return owner(backup)
+        .map(owner ->
+            client
+                .resources(StoreBackupSchedule.class)
+                .inNamespace(backup.getMetadata().getNamespace())
+                .withName(owner.getName())
+                .get())
+        .filter(
+            schedule -> backup.hasOwnerReferenceFor(schedule) && !schedule.isMarkedForDeletion());
+  }
+
+  private static Optional<OwnerReference> owner(StoreBackup backup) {
+    return backup.getMetadata().getOwnerReferences().stream()
+        .filter(owner -> HasMetadata.getKind(StoreBackupSchedule.class).equals(owner.getKind()))
+        .findFirst();
+  }
+
+  /// A schedule's claim and retention apply only to its present cluster and destination.
+  private static boolean covers(ScheduleSettings schedule, StoreBackup backup) {
+    return schedule.cluster().equals(BackupRules.cluster(backup))
+        && schedule.location().equals(BackupRules.location(backup));
+  }
+}

@@ -1,0 +1,313 @@
+package io.kvorum.operator.backup;
+
+import io.fabric8.kubernetes.api.model.Condition;
+import io.fabric8.kubernetes.api.model.KubernetesResourceList;
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.NonNamespaceOperation;
+import io.fabric8.kubernetes.client.dsl.Resource;
+import io.javaoperatorsdk.operator.api.config.informer.InformerEventSourceConfiguration;
+import io.javaoperatorsdk.operator.api.reconciler.Context;
+import io.javaoperatorsdk.operator.api.reconciler.ControllerConfiguration;
+import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
+import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
+import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
+import io.javaoperatorsdk.operator.processing.event.ResourceID;
+import io.javaoperatorsdk.operator.processing.event.source.EventSource;
+import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
+import io.kvorum.crds.StoreBackup;
+import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreBackupScheduleStatus;
+import io.kvorum.operator.act.EventRecorder;
+import io.kvorum.operator.act.StepExecutor;
+import io.kvorum.operator.jobs.CtlJob;
+import io.kvorum.operator.metrics.BackupMetrics;
+import io.kvorum.operator.pods.ApiRejection;
+import io.kvorum.operator.pods.Labels;
+import io.kvorum.operator.schedule.BackupConditions;
+import io.kvorum.operator.schedule.BackupPhase;
+import io.kvorum.operator.schedule.Coverage;
+import io.kvorum.operator.schedule.Finding;
+import io.kvorum.operator.schedule.ObservedSchedule;
+import io.kvorum.operator.schedule.ScheduleDecision;
+import io.kvorum.operator.schedule.ScheduleMemory;
+import io.kvorum.operator.schedule.SchedulePlanner;
+import io.kvorum.operator.schedule.ScheduleSettings;
+import io.kvorum.operator.schedule.ScheduleStatusBuilder;
+import java.net.HttpURLConnection;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Reconciles one StoreBackupSchedule: observe, plan, save the status, create and delete runs.
+///
+/// Caches only trigger it. It reads from the API server, because a stale read could repeat a run.
+@ControllerConfiguration(
+    name = "storebackupschedule",
+    fieldManager = StepExecutor.FIELD_MANAGER,
+    triggerReconcilerOnAllEvents = true)
+public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule> {
+
+  /// Bounds how late the schedule notices a new revision or a jump of the clock.
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(30);
+
+  private static final Duration WHILE_CLUSTER_IS_AWAY = Duration.ofSeconds(5);
+
+  private final KubernetesClient client;
+  private final BackupClusters clusters;
+  private final EventRecorder events;
+  private final BackupMetrics metrics;
+  private final InstantSource clock;
+  private final BackupObjects objects;
+
+  public ScheduleReconciler(
+      KubernetesClient client,
+      BackupClusters clusters,
+      EventRecorder events,
+      BackupMetrics metrics,
+      InstantSource clock) {
+    this.client = client;
+    this.clusters = clusters;
+    this.events = events;
+    this.metrics = metrics;
+    this.clock = clock;
+    this.objects = new BackupObjects(client, events);
+  }
+
+  @Override
+  public List<EventSource<?, StoreBackupSchedule>> prepareEventSources(
+      EventSourceContext<StoreBackupSchedule> context) {
+    return List.of(
+        new InformerEventSource<>(
+            InformerEventSourceConfiguration.from(StoreBackup.class, StoreBackupSchedule.class)
+                .withLabelSelector(Labels.SCHEDULE)
+                .withNamespacesInheritedFromController()
+                .build(),
+            context));
+  }
+
+  @Override
+  public UpdateControl<StoreBackupSchedule> reconcile(
+      StoreBackupSchedule cached, Context<StoreBackupSchedule> context) {
+    UpdateControl<StoreBackupSchedule> control = UpdateControl.noUpdate();
+    if (context.isPrimaryResourceDeleted()) {
+      forget(cached);
+      return control;
+    }
+    return pass(cached).map(control::rescheduleAfter).orElse(control);
+  }
+
+  /// Takes one step, and returns the time until the next.
+  Optional<Duration> pass(StoreBackupSchedule cached) {
+    StoreBackupSchedule schedule = client.resource(cached).get();
+    if (schedule == null) {
+      return Optional.empty();
+    }
+    if (schedule.isMarkedForDeletion()) {
+      return finish(schedule);
+    }
+    schedule = objects.setFinalizer(schedule, deletesData(schedule));
+    var settings = new ScheduleSettings(schedule);
+    BackupClusters.Found cluster = cluster(schedule);
+    var observed =
+        new ObservedSchedule(
+            clock.instant().truncatedTo(ChronoUnit.SECONDS),
+            cluster.source(),
+            cluster.revision(),
+            runs(schedule),
+            rival(schedule, settings));
+    ScheduleDecision decision = perform(schedule, settings, observed);
+    Duration poll = observed.source().obstacle() == null ? POLL_INTERVAL : WHILE_CLUSTER_IS_AWAY;
+    return Stream.concat(
+            Stream.of(poll, settings.deltaInterval()),
+            decision.wakeAt().map(time -> Duration.between(observed.now(), time)).stream())
+        .min(Comparator.naturalOrder());
+  }
+
+  private ScheduleDecision perform(
+      StoreBackupSchedule schedule, ScheduleSettings settings, ObservedSchedule observed) {
+    StoreBackupScheduleStatus before = schedule.getStatus();
+    ScheduleDecision decision = SchedulePlanner.next(settings, ScheduleMemory.of(before), observed);
+    StoreBackupScheduleStatus status =
+        ScheduleStatusBuilder.of(settings, observed, decision, before);
+    schedule.setStatus(status);
+    StoreBackupSchedule saved =
+        status.equals(before) ? schedule : client.resource(schedule).updateStatus();
+    metrics.reconciled(ResourceID.fromResource(schedule), settings, decision, status);
+    tell(saved, before == null ? null : before.conditions(), status.conditions());
+    decision.delete().forEach(name -> backups(schedule).withName(name).delete());
+    Optional<ObservedSchedule.Run> refused =
+        decision.create().flatMap(run -> create(saved, settings, run));
+    if (refused.isEmpty()) {
+      return decision;
+    }
+    // The refusal counts as a failed run. That type then backs off, which ends the recursion.
+    List<ObservedSchedule.Run> runs =
+        Stream.concat(observed.runs().stream(), refused.stream()).toList();
+    return perform(
+        saved,
+        settings,
+        new ObservedSchedule(
+            observed.now(), observed.source(), observed.revision(), runs, observed.rival()));
+  }
+
+  /// Records an Event for each condition whose reason has changed, in the condition's words.
+  private void tell(
+      StoreBackupSchedule schedule,
+      @Nullable List<Condition> before,
+      @Nullable List<Condition> after) {
+    var told = new HashSet<String>(Set.of("NotYetVerified", "NoBackup", "NoGap"));
+    for (String type : List.of("Ready", "Verified", "Continuous")) {
+      Finding finding = BackupConditions.finding(after, type);
+      if (!finding.reason().equals(BackupConditions.finding(before, type).reason())
+          && told.add(finding.reason())) {
+        boolean warning =
+            !BackupConditions.holds(after, type)
+                && !Set.of(
+                        "FirstBackup",
+                        "ClusterForming",
+                        "ClusterHibernated",
+                        "NoVerification",
+                        "NoDeltas")
+                    .contains(finding.reason());
+        events.record(schedule, warning, finding.reason(), finding.message());
+      }
+    }
+  }
+
+  /// Creates a run. If Kubernetes refuses it, returns it as a run that failed.
+  private Optional<ObservedSchedule.Run> create(
+      StoreBackupSchedule schedule, ScheduleSettings settings, ScheduleMemory.Current run) {
+    var backup = new StoreBackup();
+    backup.setSpec(settings.run(run.type()));
+    backup.setMetadata(
+        new ObjectMetaBuilder()
+            .withName(run.name())
+            .withNamespace(schedule.getMetadata().getNamespace())
+            .addToLabels(Labels.SCHEDULE, schedule.getMetadata().getName())
+            .withOwnerReferences(CtlJob.reference(schedule))
+            .build());
+    try {
+      client.resource(backup).create();
+      return Optional.empty();
+    } catch (KubernetesClientException e) {
+      boolean taken = e.getCode() == HttpURLConnection.HTTP_CONFLICT;
+      String why = taken ? ApiRejection.message(e) : ApiRejection.messageOf(e).orElseThrow(() -> e);
+      var failure =
+          new BackupStep.Fail(
+              new Finding("BackupRefused", "Kubernetes refuses the StoreBackup: " + why));
+      return Optional.of(
+          new ObservedSchedule.Run(
+              run.name(), backup.getSpec(), BackupRules.status(backup, failure, run.startedAt())));
+    }
+  }
+
+  private List<ObservedSchedule.Run> runs(StoreBackupSchedule schedule) {
+    return backups(schedule)
+        .withLabel(Labels.SCHEDULE, schedule.getMetadata().getName())
+        .list()
+        .getItems()
+        .stream()
+        .filter(each -> each.hasOwnerReferenceFor(schedule) && !each.isMarkedForDeletion())
+        .sorted(BackupObjects.OLDEST_FIRST)
+        .map(each ->
+            new ObservedSchedule.Run(
+                each.getMetadata().getName(), each.getSpec(), BackupRules.status(each)))
+        .toList();
+  }
+
+  /// Of the schedules with one cluster and destination, the one that has backups there goes on, or
+  /// else the oldest.
+  private String rival(StoreBackupSchedule schedule, ScheduleSettings settings) {
+    return alike(schedule, settings).stream()
+        .min(
+            Comparator.comparing((StoreBackupSchedule each) -> covered(each, settings).isEmpty())
+                .thenComparing(BackupObjects.OLDEST_FIRST))
+        .map(each -> each.getMetadata().getName())
+        .filter(name -> !name.equals(schedule.getMetadata().getName()))
+        .orElse("");
+  }
+
+  private List<StoreBackupSchedule> alike(StoreBackupSchedule schedule, ScheduleSettings settings) {
+    return client
+        .resources(StoreBackupSchedule.class)
+        .inNamespace(schedule.getMetadata().getNamespace())
+        .list()
+        .getItems()
+        .stream()
+        .filter(
+            each -> Objects.equals(each.getSpec().clusterRef(), schedule.getSpec().clusterRef()))
+        .filter(each ->
+            CtlJob.location(Objects.requireNonNull(each.getSpec().destination()))
+                .equals(settings.location()))
+        .toList();
+  }
+
+  /// The backups that a schedule has made in the destination of `settings`.
+  private static Optional<Coverage> covered(
+      StoreBackupSchedule schedule, ScheduleSettings settings) {
+    return ScheduleMemory.of(schedule.getStatus())
+        .map(ScheduleMemory::coverage)
+        .filter(each -> each.isAt(settings.location()));
+  }
+
+  /// Deletes the data if the spec asks for it, once the last run has stopped.
+  private Optional<Duration> finish(StoreBackupSchedule deleted) {
+    var settings = new ScheduleSettings(deleted);
+    Optional<Coverage> covered = covered(deleted, settings);
+    if (deleted.hasFinalizer(BackupObjects.FINALIZER)
+        && deletesData(deleted)
+        && covered.isPresent()) {
+      Instant now = clock.instant();
+      boolean busy =
+          runs(deleted).stream().anyMatch(run -> !BackupPhase.of(run.status()).isFinal())
+              && !BackupObjects.isOverdue(deleted, now);
+      CtlJob command = cluster(deleted).commands().deleteAll(settings, covered.get().clusterId());
+      if (busy || !objects.deleteData(deleted, command, now)) {
+        return Optional.of(BackupObjects.JOB_POLL_INTERVAL);
+      }
+    }
+    objects.setFinalizer(deleted, false);
+    return Optional.empty();
+  }
+
+  /// Ends the hold of a schedule that is gone. That is worth no finalizer: a hold that is left
+  /// behind ends at its limit.
+  void forget(StoreBackupSchedule gone) {
+    metrics.forget(ResourceID.fromResource(gone));
+    var settings = new ScheduleSettings(gone);
+    if (covered(gone, settings).isEmpty() || !alike(gone, settings).isEmpty()) {
+      return;
+    }
+    BackupClusters.Found cluster = cluster(gone);
+    if (cluster.source().obstacle() == null && cluster.source().hasDeltas()) {
+      objects.startAlone(gone, CtlJob.name(gone, "release"), cluster.commands().release(settings));
+    }
+  }
+
+  private static boolean deletesData(StoreBackupSchedule schedule) {
+    return "Delete".equals(schedule.getSpec().onDelete());
+  }
+
+  private BackupClusters.Found cluster(StoreBackupSchedule schedule) {
+    return clusters.find(
+        schedule.getMetadata().getNamespace(),
+        Objects.requireNonNull(Objects.requireNonNull(schedule.getSpec().clusterRef()).name()));
+  }
+
+  private NonNamespaceOperation<
+          StoreBackup, KubernetesResourceList<StoreBackup>, Resource<StoreBackup>>
+      backups(StoreBackupSchedule schedule) {
+    return client.resources(StoreBackup.class).inNamespace(schedule.getMetadata().getNamespace());
+  }
+}

@@ -1,0 +1,8 @@
+/// Runs StoreBackups and StoreBackupSchedules. Nothing here changes a cluster's members.
+///
+/// [ScheduleReconciler] creates StoreBackups as the package `schedule` decides. [BackupReconciler]
+/// runs one Job for each, as [BackupRules] decides. [BackupCommands] builds the Jobs.
+@NullMarked
+package io.kvorum.operator.backup;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,49 @@
+package io.kvorum.operator.schedule;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.kvorum.crds.BackupProof;
+import io.kvorum.crds.StoreBackupStatus;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// What a destination holds of one cluster, by the newest result.
+///
+/// @param clusterId empty until the cluster has one
+/// @param newest the result of the newest run that succeeded, without its conditions
+/// @param gap the newest break in the deltas, until the backups before it are deleted
+@JsonInclude(JsonInclude.Include.NON_NULL)
+@JsonIgnoreProperties(ignoreUnknown = true)
+public record Coverage(
+    String clusterId, String location, @Nullable StoreBackupStatus newest, @Nullable Gap gap) {
+
+  /// The deltas stop somewhere before this revision, for this reason.
+  public record Gap(long revision, String why) {}
+
+  static Coverage empty(String clusterId, String location) {
+    return new Coverage(clusterId, location, null, null);
+  }
+
+  /// Adds a result. Only a delta can find a gap.
+  Coverage with(BackupType type, StoreBackupStatus result) {
+    long revision = Objects.requireNonNullElse(result.revision(), 0L);
+    boolean broke = type != BackupType.FULL && newest != null && result.gap() != null;
+    Gap last = broke ? new Gap(revision, Objects.requireNonNull(result.gap())) : gap;
+    // If nothing older is left at once, the backups were lost, and that must be seen.
+    boolean aged =
+        !broke
+            && last != null
+            && result.oldestRevision() != null
+            && result.oldestRevision() >= last.revision();
+    return new Coverage(clusterId, location, result.in(null, null, null, null), aged ? null : last);
+  }
+
+  @Nullable BackupProof proof() {
+    return newest == null ? null : newest.verified();
+  }
+
+  /// Whether there is a backup at this location.
+  public boolean isAt(String other) {
+    return newest != null && location.equals(other);
+  }
+}

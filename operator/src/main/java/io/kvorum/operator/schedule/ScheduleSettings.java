@@ -1,0 +1,192 @@
+package io.kvorum.operator.schedule;
+
+import com.google.common.hash.Hashing;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.kvorum.crds.BackupDestination;
+import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.crds.StoreBackupScheduleSpec;
+import io.kvorum.crds.StoreBackupSpec;
+import io.kvorum.node.net.time.GoDuration;
+import io.kvorum.operator.jobs.CtlJob;
+import io.kvorum.operator.pods.ClusterSettings;
+import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// A schedule's spec with all defaults applied.
+public final class ScheduleSettings {
+
+  private static final String DEFAULT_VERIFICATION = "30 3 * * *";
+  private static final String DEFAULT_INTERVAL = "5m";
+  private static final String DEFAULT_HELD_HISTORY = "1Gi";
+  private static final StoreBackupScheduleSpec.Retention DEFAULT_RETENTION =
+      new StoreBackupScheduleSpec.Retention(
+          3, null, new StoreBackupScheduleSpec.AgeClasses(null, 7, 4, null));
+
+  private final ObjectMeta metadata;
+  private final StoreBackupScheduleSpec spec;
+  private final List<String> faults = new ArrayList<>();
+  private final Map<BackupType, CronSchedule> crons = new EnumMap<>(BackupType.class);
+
+  public ScheduleSettings(StoreBackupSchedule schedule) {
+    this.metadata = schedule.getMetadata();
+    this.spec = schedule.getSpec();
+    ZoneId zone = zone();
+    parse(BackupType.FULL, "spec.schedule", Objects.requireNonNull(spec.schedule()), zone);
+    if (verifies()) {
+      String given = spec.verification() == null ? null : spec.verification().schedule();
+      parse(
+          BackupType.VERIFY,
+          "spec.verification.schedule",
+          Objects.requireNonNullElse(given, DEFAULT_VERIFICATION),
+          zone);
+    }
+  }
+
+  private ZoneId zone() {
+    String name = Objects.requireNonNullElse(spec.timeZone(), "UTC");
+    if (ZoneId.getAvailableZoneIds().contains(name)) {
+      return ZoneId.of(name);
+    }
+    faults.add(
+        "spec.timeZone: %s is unknown, so UTC is used; choose a name such as Europe/Berlin"
+            .formatted(name));
+    return ZoneOffset.UTC;
+  }
+
+  private void parse(BackupType type, String field, String expression, ZoneId zone) {
+    long spread =
+        Hashing.sha256()
+            .hashString(metadata.getNamespace() + "/" + cluster(), StandardCharsets.UTF_8)
+            .asLong();
+    try {
+      crons.put(type, new CronSchedule(expression, zone, spread));
+    } catch (IllegalArgumentException | DateTimeException e) {
+      faults.add(
+          "%s: cannot use '%s': %s; write minute, hour, day of month, month and day of week"
+              .formatted(field, expression, e.getMessage()));
+    }
+  }
+
+  /// What is wrong with the spec; empty if nothing is. The rest of the spec still applies.
+  String fault() {
+    return String.join("; ", faults);
+  }
+
+  /// The next time of a type's cron expression; empty if it has no valid one.
+  Optional<Instant> next(BackupType type, Instant after) {
+    return Optional.ofNullable(crons.get(type)).map(cron -> cron.next(after));
+  }
+
+  public StoreBackupScheduleSpec spec() {
+    return spec;
+  }
+
+  String name() {
+    return metadata.getName();
+  }
+
+  long generation() {
+    return Objects.requireNonNullElse(metadata.getGeneration(), 0L);
+  }
+
+  /// The name under which the schedule claims a cluster's folder. It survives a deletion.
+  public String owner() {
+    return "StoreBackupSchedule/" + metadata.getNamespace() + "/" + name();
+  }
+
+  public String cluster() {
+    return Objects.requireNonNull(Objects.requireNonNull(spec.clusterRef()).name());
+  }
+
+  public BackupDestination destination() {
+    return Objects.requireNonNull(spec.destination());
+  }
+
+  /// The destination without the means to reach it.
+  public String location() {
+    return CtlJob.location(destination());
+  }
+
+  boolean suspended() {
+    return Boolean.TRUE.equals(spec.suspend());
+  }
+
+  boolean verifies() {
+    return spec.verification() == null || !Boolean.FALSE.equals(spec.verification().enabled());
+  }
+
+  public boolean wantsDeltas() {
+    return !Boolean.FALSE.equals(deltas().enabled());
+  }
+
+  public Duration deltaInterval() {
+    return GoDuration.parseSaturating(
+        Objects.requireNonNullElse(deltas().interval(), DEFAULT_INTERVAL));
+  }
+
+  public long heldBytes() {
+    return ClusterSettings.bytes(
+        Objects.requireNonNullElse(deltas().maxHeldHistory(), DEFAULT_HELD_HISTORY));
+  }
+
+  private StoreBackupScheduleSpec.Deltas deltas() {
+    return Objects.requireNonNullElse(
+        spec.deltas(), new StoreBackupScheduleSpec.Deltas(null, null, null));
+  }
+
+  /// The rules of retention, as `ctl`'s flags without their dashes. There is at least one.
+  public Map<String, String> retention() {
+    Map<String, String> given = spec.retention() == null ? Map.of() : flags(spec.retention());
+    return given.isEmpty() ? flags(DEFAULT_RETENTION) : given;
+  }
+
+  private static Map<String, String> flags(StoreBackupScheduleSpec.Retention retention) {
+    var flags = new LinkedHashMap<String, String>();
+    put(flags, "keep-last", retention.keepLast());
+    String age = retention.maxAge();
+    put(
+        flags,
+        "max-age",
+        age != null && age.endsWith("d")
+            ? Duration.ofDays(Long.parseLong(age.replace("d", ""))).toHours() + "h"
+            : age);
+    StoreBackupScheduleSpec.AgeClasses keep = retention.keep();
+    if (keep != null) {
+      put(flags, "keep-hourly", keep.hourly());
+      put(flags, "keep-daily", keep.daily());
+      put(flags, "keep-weekly", keep.weekly());
+      put(flags, "keep-monthly", keep.monthly());
+    }
+    return flags;
+  }
+
+  private static void put(Map<String, String> flags, String name, @Nullable Object value) {
+    if (value != null) {
+      flags.put(name, value.toString());
+    }
+  }
+
+  /// The spec of a run. It keeps its data when deleted: retention alone removes backups.
+  public StoreBackupSpec run(BackupType type) {
+    return new StoreBackupSpec(
+        spec.clusterRef(),
+        spec.destination(),
+        spec.job(),
+        spec.authSecretRef(),
+        type.text(),
+        null,
+        null);
+  }
+}

@@ -1,0 +1,206 @@
+package io.kvorum.operator.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.Event;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.api.model.batch.v1.JobBuilder;
+import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.StoreBackup;
+import io.kvorum.crds.StoreCluster;
+import io.kvorum.operator.pods.PodPolicy;
+import io.kvorum.testkit.Golden;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// A StoreBackup and its Job.
+final class BackupReconcilerTest {
+
+  static final String BUCKET =
+      "destination: {s3: {bucket: safe, credentialsSecretRef: {name: keys}}}";
+
+  private final BackupWorld world = new BackupWorld();
+
+  @AfterEach
+  void close() {
+    world.close();
+  }
+
+  @Test
+  void job_hasWhatClusterAndDestinationAskFor() {
+    world.cluster(
+        "tls: {}, image: {pullSecrets: [registry]}, podTemplate: {nodeSelector: {pool: stores}}");
+    StoreBackup backup =
+        world.backup(
+            "once",
+            """
+            type: Verify, authSecretRef: {name: login},
+              job: {serviceAccountName: saver, workVolume: {size: 5Gi}, labels: {team: a, kvorum.io/cluster: demo}},
+              destination: {s3: {bucket: safe, prefix: $(AWS_SECRET_ACCESS_KEY)/, endpoint: 'https://s3', pathStyle: true,
+                credentialsSecretRef: {name: keys}, caSecretRef: {name: ca}}}
+            """
+                .strip());
+    world.reconcile();
+
+    Golden.file(
+        Path.of("src/test/resources/backup/job.yaml"),
+        Serialization.asYaml(world.job().getSpec()).replace(backup.getMetadata().getUid(), "UID"));
+  }
+
+  @Test
+  void success_isReportedOnce_andItsJobIsDeleted() {
+    world.cluster("");
+    StoreBackup backup = world.backup("once", BUCKET + ", ttlSecondsAfterFinished: 3600");
+    world.reconcile();
+    List<String> first = world.arguments();
+    world.client.resource(world.job()).delete();
+    world.reconcile();
+    assertThat(world.arguments()).as("a lost Job comes back with the same --id").isEqualTo(first);
+
+    world.end(0, BackupWorld.RESULT);
+    assertThat(world.ready(backup))
+        .isEqualTo("BackedUp: revision 7 is saved in s3://safe/c1/full/7-a.db");
+    assertThat(world.client.resource(backup).get().getStatus().clusterID()).isEqualTo("c1");
+    assertThat(world.list(Job.class)).isEmpty();
+    assertThat(world.list(Event.class)).hasSize(1);
+
+    world.later = Duration.ofHours(2);
+    world.reconcile();
+    assertThat(world.list(StoreBackup.class)).isEmpty();
+    assertThat(world.list(Job.class)).as("the data is kept").isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          Full   | 1 | {"error":{"reason":"AccessDenied","message":"bad key."}}  | AccessDenied: bad key; check Secret keys
+          Full   | 0 | {"clusterID":"c1"}                                        | NoResult
+          Full   | 0 | {"clusterID":"c1","revision":"many"}                      | NoResult
+          Verify | 0 | {"clusterID":"c1","revision":7}                           | NoResult
+          Verify | 0 | {"clusterID":"c1","revision":7,"verified":{"time":"now"}} | NoResult
+          """)
+  void failure_isAConditionAndAnEvent(String type, int exitCode, String result, String expected) {
+    world.cluster("");
+    StoreBackup backup = world.backup("once", BUCKET + ", type: " + type);
+    world.reconcile();
+    world.end(exitCode, result);
+
+    assertThat(world.ready(backup)).startsWith(expected);
+    assertThat(world.warnings()).containsExactly(world.ready(backup));
+    assertThat(world.list(Job.class)).as("the Job stays for its log").hasSize(1);
+  }
+
+  @Test
+  void foreignJob_isNeitherUsedNorDeleted() {
+    world.cluster("");
+    StoreBackup backup = world.backup("once", BUCKET);
+    world
+        .client
+        .resource(
+            new JobBuilder()
+                .withNewMetadata()
+                .withName(BackupRules.jobName(backup))
+                .endMetadata()
+                .build())
+        .create();
+    world.end(0, BackupWorld.RESULT);
+
+    assertThat(world.ready(backup)).startsWith("NameTaken");
+    assertThat(world.list(Job.class)).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          destination: {volume: {claimName: demo-1}}                       | remove destination.volume
+          destination: {s3: {bucket: b}}, job: {serviceAccountName: admin} | remove job.serviceAccountName
+          destination: {s3: {bucket: b}}, job: {image: evil}               | the image evil is not among
+          """)
+  void limitsOfTheOperator_apply(String spec, String expected) {
+    world.policy = new PodPolicy("good", List.of("good"), false);
+    world.cluster("");
+    StoreBackup backup = world.backup("once", spec);
+    world.reconcile();
+
+    assertThat(world.ready(backup)).startsWith("JobRefused").contains(expected);
+    assertThat(world.list(Job.class)).isEmpty();
+  }
+
+  @Test
+  void refusedJob_isReported_andTriedUntilTheDeadline() {
+    world.cluster("");
+    world.forbidden = "POST .*/jobs";
+    StoreBackup backup = world.backup("once", BUCKET);
+    world.reconcile();
+    world.reconcile();
+    assertThat(world.warnings()).containsExactly("JobRefused: the Job is refused: no room");
+
+    world.later = Duration.ofHours(3);
+    world.reconcile();
+    assertThat(world.client.resource(backup).get().getStatus().phase()).isEqualTo("Failed");
+  }
+
+  @Test
+  void cluster_isAwaited_andItsDeletionEndsTheBackup() {
+    StoreBackup backup = world.backup("once", BUCKET);
+    world.reconcile();
+    assertThat(world.ready(backup)).startsWith("NoSuchCluster");
+
+    StoreCluster cluster = world.cluster("image: {repository: quay.io/coreos/etcd}");
+    world.reconcile();
+    assertThat(world.job().getSpec().getTemplate().getSpec().getContainers().getFirst().getImage())
+        .startsWith("ghcr.io/kvorum/store:");
+
+    world.client.resource(cluster).delete();
+    world.reconcile();
+    assertThat(world.ready(backup)).startsWith("ClusterDeleted");
+    assertThat(world.list(Job.class)).isEmpty();
+  }
+
+  @Test
+  void backupsToOnePlace_runOneAtATime() {
+    world.cluster("");
+    world.backup("b", BUCKET);
+    world.reconcile();
+    StoreBackup second = world.backup("a", BUCKET);
+    world.reconcile();
+    assertThat(world.ready(second)).startsWith("Queued: StoreBackup b");
+
+    world.end(0, BackupWorld.RESULT);
+    assertThat(world.job().getMetadata().getName()).startsWith("a-");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"deleted", "forbidden", "overdue"})
+  void onDelete_deletesTheData_orGivesUp(String outcome) {
+    StoreCluster cluster = world.cluster("");
+    StoreBackup backup = world.backup("once", BUCKET + ", onDelete: Delete");
+    world.reconcile();
+    world.end(0, BackupWorld.RESULT);
+    world.client.resource(cluster).delete();
+    world.forbidden = outcome.equals("forbidden") ? "POST .*/jobs" : "";
+    world.client.resource(backup).delete();
+    world.reconcile();
+    if (outcome.equals("deleted")) {
+      assertThat(world.arguments())
+          .startsWith("backup", "delete", "s3://safe", "--cluster-id=c1", "--name=7-a");
+      world.end(0, "{}");
+    } else if (outcome.equals("overdue")) {
+      world.later = Duration.ofHours(1);
+      world.reconcile();
+    }
+
+    assertThat(world.list(StoreBackup.class)).isEmpty();
+    assertThat(world.warnings()).hasSize(outcome.equals("deleted") ? 0 : 1);
+  }
+}

@@ -1,0 +1,163 @@
+package io.kvorum.operator.backup;
+
+import static io.kvorum.operator.backup.BackupReconcilerTest.BUCKET;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.ContainerStateBuilder;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kvorum.crds.StoreBackup;
+import io.kvorum.crds.StoreBackupSchedule;
+import io.kvorum.testkit.ProjectRoot;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// A schedule and the objects that it makes.
+final class ScheduleReconcilerTest {
+
+  private static final String UNVERIFIED = BUCKET + ", verification: {enabled: false}";
+
+  private final BackupWorld world = new BackupWorld();
+
+  @BeforeEach
+  void createCluster() {
+    world.cluster("");
+  }
+
+  @AfterEach
+  void close() {
+    world.close();
+  }
+
+  private StoreBackupSchedule afterFirstBackup(String spec) {
+    StoreBackupSchedule schedule = world.schedule("nightly", spec);
+    world.reconcile();
+    world.end(0, BackupWorld.RESULT);
+    return world.client.resource(schedule).get();
+  }
+
+  private List<String> metrics() throws IOException {
+    return new String(world.metrics.page(), StandardCharsets.UTF_8)
+        .lines()
+        .filter(line -> line.contains("kvorum_backup_"))
+        .toList();
+  }
+
+  @Test
+  void runs_getOwnerAndRetention_andAreCounted() throws IOException {
+    world.revisions.note("demo-2.demo-peer.test.svc", "c1", 12);
+    StoreBackupSchedule schedule =
+        afterFirstBackup(BUCKET + ", retention: {maxAge: 2d, keep: {weekly: 4}}");
+
+    assertThat(world.ready(schedule)).isEqualTo("BackedUp: revision 7 is saved in s3://safe");
+    assertThat(world.arguments())
+        .startsWith("backup", "verify")
+        .contains(
+            "--owner=StoreBackupSchedule/test/nightly",
+            "--max-age=48h",
+            "--keep-weekly=4",
+            "--hold-bytes=1073741824");
+
+    world.end(1, "{\"error\": {\"reason\": \"HashMismatch\", \"message\": \"1 is not 2\"}}");
+    String labels = "name=\"demo\",namespace=\"test\",";
+    assertThat(metrics())
+        .contains(
+            "kvorum_backup_unarchived_revisions{" + labels + "schedule=\"nightly\"} 5.0",
+            "kvorum_backup_failures_total{"
+                + labels
+                + "reason=\"HashMismatch\",schedule=\"nightly\",type=\"Verify\"} 1.0");
+    String docs = Files.readString(ProjectRoot.find().resolve("docs/run/metrics.md"));
+    assertThat(metrics())
+        .filteredOn(line -> line.startsWith("# TYPE "))
+        .map(line -> line.split(" ", -1))
+        .allSatisfy(
+            words -> assertThat(docs).contains("| `%s` | %s |".formatted(words[2], words[3])));
+  }
+
+  @Test
+  void jobThatCannotStart_isShown_andReplacedWhenTheSpecIsCorrected() {
+    StoreBackupSchedule schedule = world.schedule("nightly", BUCKET);
+    world.reconcile();
+    world.showPod(
+        new ContainerStateBuilder()
+            .withNewWaiting("secret \"keys\" not found", "CreateContainerConfigError")
+            .build());
+    assertThat(world.ready(schedule))
+        .startsWith("JobCannotStart")
+        .contains("secret \"keys\" not found");
+
+    world
+        .client
+        .resource(schedule)
+        .patch(
+            PatchContext.of(PatchType.JSON),
+            "[{\"op\": \"replace\", \"path\": \"/spec/destination/s3/credentialsSecretRef/name\", \"value\": \"right\"}]");
+    world.reconcile();
+    world.reconcile();
+    assertThat(world.list(StoreBackup.class)).singleElement().asString().contains("right");
+  }
+
+  @Test
+  void refusedStoreBackup_countsAsAFailure() {
+    world.forbidden = "POST .*/storebackups";
+    StoreBackupSchedule schedule = world.schedule("nightly", BUCKET);
+    world.reconcile();
+    assertThat(world.ready(schedule))
+        .isEqualTo("BackupRefused: Kubernetes refuses the StoreBackup: no room");
+
+    world.forbidden = "";
+    world.later = Duration.ofMinutes(1);
+    world.reconcile();
+    assertThat(world.list(Job.class)).hasSize(1);
+  }
+
+  @Test
+  void secondSchedule_namesTheFirst_andTouchesNothing() {
+    StoreBackupSchedule first = afterFirstBackup(UNVERIFIED);
+    StoreBackupSchedule second = world.schedule("another", BUCKET + ", onDelete: Delete");
+    world.reconcile();
+    assertThat(world.ready(second))
+        .startsWith("DestinationInUse: StoreBackupSchedule nightly also saves");
+    assertThat(world.ready(first)).startsWith("BackedUp");
+
+    StoreBackupSchedule gone = world.client.resource(second).get();
+    world.client.resource(second).delete();
+    world.reconcile();
+    world.schedules().forget(gone);
+    assertThat(world.list(StoreBackupSchedule.class)).hasSize(1);
+    assertThat(world.list(Job.class)).isEmpty();
+  }
+
+  @Test
+  void deletedSchedule_keepsItsData_andEndsItsHold() throws IOException {
+    StoreBackupSchedule schedule = afterFirstBackup(UNVERIFIED);
+    assertThat(schedule.getFinalizers()).isEmpty();
+    world.client.resource(schedule).delete();
+    world.schedules().forget(schedule);
+
+    assertThat(world.arguments()).startsWith("backup", "release", "s3://safe");
+    assertThat(world.job().getMetadata().getOwnerReferences()).isEmpty();
+    assertThat(metrics()).isEmpty();
+  }
+
+  @Test
+  void onDelete_stopsTheRun_andThenDeletesTheData() {
+    StoreBackupSchedule schedule = afterFirstBackup(BUCKET + ", onDelete: Delete");
+    world.client.resource(schedule).delete();
+    world.reconcile();
+    assertThat(world.list(Job.class)).isEmpty();
+
+    world.reconcile();
+    assertThat(world.arguments())
+        .startsWith("backup", "delete", "s3://safe", "--cluster-id=c1", "--all=true");
+    world.end(0, "{}");
+    assertThat(world.list(StoreBackupSchedule.class)).isEmpty();
+  }
+}

@@ -1,0 +1,127 @@
+---
+activeDeadlineSeconds: 7200
+backoffLimit: 3
+podFailurePolicy:
+  rules:
+  - action: "FailJob"
+    onExitCodes:
+      operator: "In"
+      values:
+      - 1
+template:
+  metadata:
+    labels:
+      team: "a"
+      app.kubernetes.io/name: "kvorum"
+      app.kubernetes.io/component: "job"
+      app.kubernetes.io/managed-by: "kvorum-operator"
+      kvorum.io/job-of: "demo"
+  spec:
+    automountServiceAccountToken: false
+    containers:
+    - args:
+      - "backup"
+      - "verify"
+      - "s3://safe/$$(AWS_SECRET_ACCESS_KEY)"
+      - "--s3-endpoint=https://s3"
+      - "--s3-path-style=true"
+      - "--s3-cacert=/etc/kvorum/tls/s3/ca.crt"
+      - "--endpoints=https://demo-1.demo-peer.test.svc:2379,https://demo-2.demo-peer.test.svc:2379"
+      - "--cacert=/etc/kvorum/tls/client/ca.crt"
+      - "--cert=/etc/kvorum/tls/client/tls.crt"
+      - "--key=/etc/kvorum/tls/client/tls.key"
+      - "--id=UID"
+      - "--work-dir=/var/lib/kvorum-work"
+      - "--hold-bytes=0"
+      - "--result-file=/dev/termination-log"
+      command:
+      - "ctl"
+      env:
+      - name: "AWS_ACCESS_KEY_ID"
+        valueFrom:
+          secretKeyRef:
+            key: "AWS_ACCESS_KEY_ID"
+            name: "keys"
+      - name: "AWS_SECRET_ACCESS_KEY"
+        valueFrom:
+          secretKeyRef:
+            key: "AWS_SECRET_ACCESS_KEY"
+            name: "keys"
+      - name: "ETCDCTL_USER"
+        valueFrom:
+          secretKeyRef:
+            key: "username"
+            name: "login"
+      - name: "ETCDCTL_PASSWORD"
+        valueFrom:
+          secretKeyRef:
+            key: "password"
+            name: "login"
+      image: "ghcr.io/kvorum/store:1"
+      imagePullPolicy: "IfNotPresent"
+      name: "ctl"
+      resources:
+        requests:
+          cpu: "100m"
+          memory: "256Mi"
+      securityContext:
+        allowPrivilegeEscalation: false
+        capabilities:
+          drop:
+          - "ALL"
+        readOnlyRootFilesystem: true
+      volumeMounts:
+      - mountPath: "/tmp"
+        name: "tmp"
+      - mountPath: "/var/lib/kvorum-work"
+        name: "work"
+      - mountPath: "/etc/kvorum/tls/s3"
+        name: "s3-ca"
+        readOnly: true
+      - mountPath: "/etc/kvorum/tls/client"
+        name: "client-tls"
+        readOnly: true
+    enableServiceLinks: false
+    imagePullSecrets:
+    - name: "registry"
+    nodeSelector:
+      pool: "stores"
+    restartPolicy: "Never"
+    securityContext:
+      fsGroup: 65532
+      fsGroupChangePolicy: "OnRootMismatch"
+      runAsGroup: 65532
+      runAsNonRoot: true
+      runAsUser: 65532
+      seccompProfile:
+        type: "RuntimeDefault"
+    serviceAccountName: "saver"
+    volumes:
+    - emptyDir: {}
+      name: "tmp"
+    - ephemeral:
+        volumeClaimTemplate:
+          spec:
+            accessModes:
+            - "ReadWriteOnce"
+            resources:
+              requests:
+                storage: "5Gi"
+      name: "work"
+    - name: "s3-ca"
+      secret:
+        items:
+        - key: "ca.crt"
+          path: "ca.crt"
+        secretName: "ca"
+    - name: "client-tls"
+      secret:
+        items:
+        - key: "ca.crt"
+          path: "ca.crt"
+        - key: "tls.crt"
+          path: "tls.crt"
+        - key: "tls.key"
+          path: "tls.key"
+        secretName: "demo-client-bundle"
+ttlSecondsAfterFinished: 86400
