@@ -391,3 +391,47 @@ groups:
           summary: The volume of a member will be full within a day.
           description: 'Member {{ $labels.namespace }}/{{ $labels.pod }} has {{ $value | humanizePercentage }} of its volume free, and will have none within a day at the rate of the last six hours.'
           runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumvolumefillingup
+
+  - name: kvorum-backups
+    rules:
+      - alert: KvorumBackupFailing
+        expr: |
+          max by (namespace, name, schedule) (kvorum_backup_ready) == 0
+          unless on (namespace, name) kvorum_cluster_in_service == 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: A backup schedule is not ready.
+          description: 'StoreBackupSchedule {{ $labels.namespace }}/{{ $labels.schedule }} has not been ready for 30 minutes. Its condition Ready says why.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumbackupfailing
+
+      - alert: KvorumBackupOverdue
+        expr: |
+          time() - min by (namespace, name, schedule) (kvorum_backup_due_timestamp_seconds{type!="Verify"}) > 3600
+          unless on (namespace, name) kvorum_cluster_in_service == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: A backup is more than an hour late.
+          description: 'A backup of {{ $labels.namespace }}/{{ $labels.name }} by the schedule {{ $labels.schedule }} was due {{ $value | humanizeDuration }} ago.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumbackupoverdue
+
+      - alert: KvorumBackupNotVerified
+        expr: |
+          time() - min by (namespace, name, schedule) (kvorum_backup_due_timestamp_seconds{type="Verify"}) > 6 * 3600
+          unless on (namespace, name) kvorum_cluster_in_service == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The backups of a cluster have not been verified.
+          description: 'The verification of {{ $labels.namespace }}/{{ $labels.name }} by the schedule {{ $labels.schedule }} was due {{ $value | humanizeDuration }} ago.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumbackupnotverified
+
+      # The schedule repairs this with a new full backup, so the other alerts may stay silent.
+      - alert: KvorumBackupDamaged
+        expr: sum by (namespace, name, schedule, reason) (increase(kvorum_backup_failures_total{reason!="Other"}[12h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A backup was damaged, or differed from the cluster.
+          description: 'A run of the schedule {{ $labels.namespace }}/{{ $labels.schedule }} failed with {{ $labels.reason }} in the last 12 hours.'
+          runbook_url: https://github.com/kvorum/kvorum/blob/main/docs/run/runbooks.md#kvorumbackupdamaged

@@ -334,7 +334,7 @@ spec:
                 type: boolean
               takeOver:
                 description: If true, the schedule continues the backups of a schedule
-                  with another name, and applies its own retention to them.
+                  with another name.
                 type: boolean
               timeZone:
                 description: 'Time zone of both schedules, such as Europe/Berlin.

@@ -449,3 +449,43 @@ tests:
         expr: *firing
         exp_samples:
           - {labels: '{alertname="KvorumVolumeFillingUp", severity="warning", name="in-hours"}', value: 1}
+
+  - name: a schedule is not ready
+    interval: 1m
+    input_series:
+      - {series: 'kvorum_backup_ready{namespace="a", name="failing", schedule="s", reason="AccessDenied"}', values: '0x19 stale'}
+      - {series: 'kvorum_backup_ready{namespace="a", name="failing", schedule="s", reason="NoSuchBucket"}', values: '_x20 0x20'}
+      - {series: 'kvorum_backup_ready{namespace="a", name="retried", schedule="s", reason="any"}', values: '0x20 1 0x20'}
+      - {series: 'kvorum_backup_ready{namespace="a", name="asleep", schedule="s", reason="ClusterHibernated"}', values: '0x40'}
+      - {series: 'kvorum_cluster_in_service{namespace="a", name="asleep"}', values: '0x40'}
+    promql_expr_test:
+      - eval_time: 35m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="KvorumBackupFailing", severity="warning", name="failing"}', value: 1}
+
+  - name: a backup or a verification is late
+    interval: 1m
+    input_series:
+      - {series: 'kvorum_backup_due_timestamp_seconds{namespace="a", name="late", schedule="s", type="Delta"}', values: '0x80'}
+      - {series: 'kvorum_backup_due_timestamp_seconds{namespace="a", name="late", schedule="s", type="Full"}', values: '86400x80'}
+      - {series: 'kvorum_backup_due_timestamp_seconds{namespace="a", name="punctual", schedule="s", type="Delta"}', values: '0+60x80'}
+      - {series: 'kvorum_backup_due_timestamp_seconds{namespace="a", name="verifying", schedule="s", type="Verify"}', values: '0x80'}
+      - {series: 'kvorum_backup_due_timestamp_seconds{namespace="a", name="unverified", schedule="s", type="Verify"}', values: '-21600x80'}
+    promql_expr_test:
+      - eval_time: 75m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="KvorumBackupOverdue", severity="warning", name="late"}', value: 1}
+          - {labels: '{alertname="KvorumBackupNotVerified", severity="warning", name="unverified"}', value: 1}
+
+  - name: a verification finds a difference once
+    interval: 1m
+    input_series:
+      - {series: 'kvorum_backup_failures_total{namespace="a", name="differs", schedule="s", type="Verify", reason="HashMismatch"}', values: '0x5 1x30'}
+      - {series: 'kvorum_backup_failures_total{namespace="a", name="unlucky", schedule="s", type="Delta", reason="Other"}', values: '0x5 1x30'}
+    promql_expr_test:
+      - eval_time: 30m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="KvorumBackupDamaged", severity="warning", name="differs"}', value: 1}

@@ -79,7 +79,7 @@ final class CrdRulesTest {
   private static List<ObjectNode> shipped() throws IOException {
     try (Stream<Path> files = Files.list(SHIPPED)) {
       List<Path> sorted = files.sorted().toList();
-      assertThat(sorted).hasSize(3);
+      assertThat(sorted).hasSize(5);
       var definitions = new ArrayList<ObjectNode>();
       for (Path file : sorted) {
         definitions.add((ObjectNode) YAML.readTree(file.toFile()));

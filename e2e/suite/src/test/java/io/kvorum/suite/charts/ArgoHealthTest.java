@@ -7,6 +7,8 @@ import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
@@ -15,24 +17,27 @@ import org.luaj.vm2.LuaTable;
 import org.luaj.vm2.LuaValue;
 import org.luaj.vm2.lib.jse.JsePlatform;
 
-/// Tests Argo CD's health check for a StoreCluster, using test cases in Argo CD's own format.
+/// Tests Argo CD's health check for each kind, using test cases in Argo CD's own format.
 final class ArgoHealthTest {
 
-  private static final Path FOLDER =
-      ProjectRoot.find().resolve("manifests/argocd/kvorum.io/StoreCluster");
+  private static final Path FOLDER = ProjectRoot.find().resolve("manifests/argocd/kvorum.io");
 
   @TestFactory
   Stream<DynamicTest> cases() throws IOException {
-    return yaml("health_test.yaml")
-        .required("tests")
-        .valueStream()
-        .map(each -> DynamicTest.dynamicTest(each.path("inputPath").asText(), () -> check(each)));
+    var cases = new ArrayList<DynamicTest>();
+    for (String kind : List.of("StoreCluster", "StoreBackup", "StoreBackupSchedule")) {
+      for (JsonNode each : yaml(kind + "/health_test.yaml").required("tests")) {
+        String input = kind + "/" + each.path("inputPath").asText();
+        cases.add(DynamicTest.dynamicTest(input, () -> check(kind, input, each)));
+      }
+    }
+    return cases.stream();
   }
 
-  private static void check(JsonNode test) throws IOException {
+  private static void check(String kind, String input, JsonNode test) throws IOException {
     Globals lua = JsePlatform.standardGlobals();
-    lua.set("obj", value(yaml(test.path("inputPath").asText())));
-    LuaValue health = lua.load(Files.readString(FOLDER.resolve("health.lua"))).call();
+    lua.set("obj", value(yaml(input)));
+    LuaValue health = lua.load(Files.readString(FOLDER.resolve(kind + "/health.lua"))).call();
     assertThat(health.get("status").tojstring())
         .isEqualTo(test.at("/healthStatus/status").asText());
     assertThat(health.get("message").tojstring())

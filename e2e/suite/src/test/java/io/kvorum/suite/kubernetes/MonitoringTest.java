@@ -38,8 +38,18 @@ final class MonitoringTest {
       spec: {replicas: 3, version: 0.1.0, %s}
       """;
 
+  /// A schedule has its series before its first run, which is on a leap day.
+  private static final String SCHEDULE =
+      """
+      apiVersion: kvorum.io/v1alpha1
+      kind: StoreBackupSchedule
+      metadata: {name: monitored}
+      spec: {clusterRef: {name: monitored}, schedule: '0 0 29 2 *', destination: {s3: {bucket: none}}}
+      """;
+
   @AfterEach
   void deleteCluster(Kubernetes kubernetes) {
+    kubernetes.kubectl("delete", "kvbs", NAME, "--ignore-not-found");
     kubernetes.kubectl("delete", "kvc", NAME, "--ignore-not-found");
   }
 
@@ -56,6 +66,7 @@ final class MonitoringTest {
           .containsExactly("{} 0.000");
 
       try (var cluster = new TrialCluster(kubernetes, NAME, 3, MANIFEST.formatted(""))) {
+        kubernetes.apply(SCHEDULE);
         prometheus.scrapeMembers(members(kubernetes, cluster.members()));
         awaitSeries(prometheus, "kvorum_cluster_in_service" + OURS + " == 1");
         awaitSeries(prometheus, "count(up" + OURS + " == 1) == 3");

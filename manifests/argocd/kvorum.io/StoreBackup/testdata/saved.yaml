@@ -1,0 +1,7 @@
+apiVersion: kvorum.io/v1alpha1
+kind: StoreBackup
+metadata: {name: demo, generation: 1}
+status:
+  conditions:
+    - {type: Ready, status: "True", observedGeneration: 1, reason: BackedUp, message: revision 7 is saved}
+    - {type: Stalled, status: "False", observedGeneration: 1, reason: BackedUp, message: revision 7 is saved}

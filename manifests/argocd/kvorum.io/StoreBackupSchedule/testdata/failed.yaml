@@ -1,0 +1,7 @@
+apiVersion: kvorum.io/v1alpha1
+kind: StoreBackupSchedule
+metadata: {name: demo, generation: 1}
+status:
+  conditions:
+    - {type: Ready, status: "False", observedGeneration: 1, reason: AccessDenied, message: check Secret s3}
+    - {type: Stalled, status: "True", observedGeneration: 1, reason: AccessDenied, message: check Secret s3}
