@@ -2,6 +2,7 @@ package io.kvorum.node.ctl.migrate;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.ctl.client.RemoteStore;
+import io.kvorum.node.ctl.client.TxnBatch;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.proto.mvcc.Event;
 import java.io.IOException;

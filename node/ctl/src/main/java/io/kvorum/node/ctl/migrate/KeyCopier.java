@@ -1,6 +1,9 @@
 package io.kvorum.node.ctl.migrate;
 
+import io.kvorum.node.ctl.client.KeyMergeJoin;
+import io.kvorum.node.ctl.client.KeyPager;
 import io.kvorum.node.ctl.client.RemoteStore;
+import io.kvorum.node.ctl.client.TxnBatch;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.IOException;

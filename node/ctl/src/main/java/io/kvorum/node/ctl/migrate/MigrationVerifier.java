@@ -1,6 +1,8 @@
 package io.kvorum.node.ctl.migrate;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.ctl.client.KeyMergeJoin;
+import io.kvorum.node.ctl.client.KeyPager;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.GoText;
 import io.kvorum.node.proto.mvcc.KeyValue;

@@ -1,8 +1,10 @@
 package io.kvorum.node.ctl.migrate;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.node.ctl.client.KeyPager;
 import io.kvorum.node.ctl.client.KeySpan;
 import io.kvorum.node.ctl.client.RemoteStore;
+import io.kvorum.node.ctl.client.TxnBatch;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.ctl.console.ExitStatus;
 import io.kvorum.node.proto.etcd.Compare;

@@ -1,7 +1,5 @@
-package io.kvorum.node.ctl.migrate;
+package io.kvorum.node.ctl.client;
 
-import io.kvorum.node.ctl.client.KeySpan;
-import io.kvorum.node.ctl.client.RemoteStore;
 import io.kvorum.node.ctl.console.CtlFailure;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.mvcc.KeyValue;
@@ -12,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Iterates over a key range at one revision, page by page. The page size adapts to the size of the
 /// values, so memory stays bounded.
-final class KeyPager {
+public final class KeyPager {
 
   private static final int FIRST_LIMIT = 32;
   private static final int LIMIT_MAX = 2_000;
@@ -26,11 +24,11 @@ final class KeyPager {
   private int limit = FIRST_LIMIT;
   private boolean more = true;
 
-  KeyPager(RemoteStore store, long revision) {
+  public KeyPager(RemoteStore store, long revision) {
     this(store, revision, false);
   }
 
-  KeyPager(RemoteStore store, long revision, boolean keysOnly) {
+  public KeyPager(RemoteStore store, long revision, boolean keysOnly) {
     this.store = store;
     this.revision = revision;
     this.keysOnly = keysOnly;
@@ -40,7 +38,7 @@ final class KeyPager {
   /// Returns the next pair without consuming it, or null at the end.
   ///
   /// @throws CtlFailure `RpcErrors.isCompacted` if the revision has been compacted
-  @Nullable KeyValue peek() throws CtlFailure, IOException {
+  public @Nullable KeyValue peek() throws CtlFailure, IOException {
     if (fetched.isEmpty() && more) {
       fetch();
     }
@@ -48,7 +46,7 @@ final class KeyPager {
   }
 
   /// Takes the next pair; null at the end.
-  @Nullable KeyValue next() throws CtlFailure, IOException {
+  public @Nullable KeyValue next() throws CtlFailure, IOException {
     KeyValue next = peek();
     fetched.poll();
     return next;

@@ -1,4 +1,4 @@
-package io.kvorum.node.ctl.migrate;
+package io.kvorum.node.ctl.client;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.ctl.console.CtlFailure;
@@ -13,14 +13,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Collects operations into transactions that stay within the server's limits.
-final class TxnBatch {
+public final class TxnBatch {
 
   /// The size limits of a transaction. A single operation is always accepted.
-  record Limits(int operations, int bytes) {}
+  public record Limits(int operations, int bytes) {}
 
   /// Receives each full transaction.
   @FunctionalInterface
-  interface Sink {
+  public interface Sink {
     void send(TxnRequest request) throws CtlFailure, IOException;
   }
 
@@ -29,13 +29,13 @@ final class TxnBatch {
   private final List<RequestOp> operations = new ArrayList<>();
   private int bytes;
 
-  TxnBatch(Limits limits, Sink sink) {
+  public TxnBatch(Limits limits, Sink sink) {
     this.limits = limits;
     this.sink = sink;
   }
 
   /// Adds an operation. Sends the batch first if the operation does not fit.
-  void add(RequestOp operation) throws CtlFailure, IOException {
+  public void add(RequestOp operation) throws CtlFailure, IOException {
     if (operations.size() >= limits.operations()
         || bytes + operation.getSerializedSize() > limits.bytes()) {
       flush();
@@ -44,7 +44,7 @@ final class TxnBatch {
     bytes += operation.getSerializedSize();
   }
 
-  void flush() throws CtlFailure, IOException {
+  public void flush() throws CtlFailure, IOException {
     if (!operations.isEmpty()) {
       sink.send(TxnRequest.newBuilder().addAllSuccess(operations).build());
       operations.clear();
@@ -53,13 +53,13 @@ final class TxnBatch {
   }
 
   /// The operation that repeats a watch event.
-  static RequestOp replay(Event change) {
+  public static RequestOp replay(Event change) {
     return change.getType() == Event.EventType.DELETE
         ? delete(change.getKv().getKey())
         : put(change.getKv());
   }
 
-  static RequestOp put(KeyValue pair) {
+  public static RequestOp put(KeyValue pair) {
     return RequestOp.newBuilder()
         .setRequestPut(
             PutRequest.newBuilder()
@@ -69,7 +69,7 @@ final class TxnBatch {
         .build();
   }
 
-  static RequestOp delete(ByteString key) {
+  public static RequestOp delete(ByteString key) {
     return RequestOp.newBuilder()
         .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))
         .build();

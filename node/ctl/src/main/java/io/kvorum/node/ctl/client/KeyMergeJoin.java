@@ -1,4 +1,4 @@
-package io.kvorum.node.ctl.migrate;
+package io.kvorum.node.ctl.client;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.node.ctl.console.CtlFailure;
@@ -8,13 +8,13 @@ import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /// Iterates over the keys of source and target together, in key order.
-final class KeyMergeJoin {
+public final class KeyMergeJoin {
 
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
 
   /// The entries of both clusters for one key.
-  sealed interface Pair {
+  public sealed interface Pair {
     record SourceOnly(KeyValue source) implements Pair {}
 
     record TargetOnly(KeyValue target) implements Pair {}
@@ -25,13 +25,13 @@ final class KeyMergeJoin {
   private final KeyPager source;
   private final KeyPager target;
 
-  KeyMergeJoin(KeyPager source, KeyPager target) {
+  public KeyMergeJoin(KeyPager source, KeyPager target) {
     this.source = source;
     this.target = target;
   }
 
   /// The next key's pair, or null when both sides are exhausted.
-  @Nullable Pair next() throws CtlFailure, IOException {
+  public @Nullable Pair next() throws CtlFailure, IOException {
     KeyValue left = source.peek();
     KeyValue right = target.peek();
     if (left != null && (right == null || ORDER.compare(left.getKey(), right.getKey()) < 0)) {
