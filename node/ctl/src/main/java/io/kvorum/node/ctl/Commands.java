@@ -1,5 +1,6 @@
 package io.kvorum.node.ctl;
 
+import io.kvorum.node.ctl.diff.DiffCommand;
 import io.kvorum.node.ctl.command.CompletionCommand;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.command.Subcommand.Group;
@@ -33,6 +34,7 @@ final class Commands {
                   KeyValueCommands.DELETE,
                   TxnCommand.TXN,
                   WatchCommand.WATCH,
+                  DiffCommand.DIFF,
                   KeyValueCommands.COMPACTION)),
           new Group("Leases", LeaseCommands.ALL),
           new Group("Locks and elections", LockCommands.ALL),

@@ -1,5 +1,7 @@
 package io.kvorum.node.backup.etcd;
 
+import io.kvorum.node.core.kv.read.HistoryWalk;
+import java.util.function.Consumer;
 import io.kvorum.node.backup.bolt.BoltEntries;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.core.kv.apply.HistoryImport;
@@ -57,13 +59,18 @@ public final class BackupContents {
   ///
   /// @return the highest revision of an empty placeholder row, see [ChangeRows]
   public long addChanges(HistoryImport target) {
+    return forEachChange(target::add);
+  }
+
+  /// Passes on the changes, oldest first, and returns what [#addChanges] does.
+  public long forEachChange(Consumer<HistoryWalk.Change> target) {
     long skippedTo = 1;
     try (BoltEntries rows = file.entries(EtcdBuckets.KEY)) {
       while (rows.next()) {
         if (rows.value().length == 0) {
           skippedTo = EtcdRows.main(rows.key());
         } else {
-          target.add(EtcdRows.change(rows.key(), rows.value()));
+          target.accept(EtcdRows.change(rows.key(), rows.value()));
         }
       }
     }

@@ -22,10 +22,10 @@ public final class KeyMergeJoin {
     record Both(KeyValue source, KeyValue target) implements Pair {}
   }
 
-  private final KeyPager source;
-  private final KeyPager target;
+  private final SortedKeys source;
+  private final SortedKeys target;
 
-  public KeyMergeJoin(KeyPager source, KeyPager target) {
+  public KeyMergeJoin(SortedKeys source, SortedKeys target) {
     this.source = source;
     this.target = target;
   }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Iterates over a key range at one revision, page by page. The page size adapts to the size of the
 /// values, so memory stays bounded.
-public final class KeyPager {
+public final class KeyPager implements SortedKeys {
 
   private static final int FIRST_LIMIT = 32;
   private static final int LIMIT_MAX = 2_000;
@@ -35,9 +35,10 @@ public final class KeyPager {
     this.left = store.scope();
   }
 
-  /// Returns the next pair without consuming it, or null at the end.
+  /// Fetches a page if it must.
   ///
   /// @throws CtlFailure `RpcErrors.isCompacted` if the revision has been compacted
+  @Override
   public @Nullable KeyValue peek() throws CtlFailure, IOException {
     if (fetched.isEmpty() && more) {
       fetch();
@@ -45,7 +46,7 @@ public final class KeyPager {
     return fetched.peek();
   }
 
-  /// Takes the next pair; null at the end.
+  @Override
   public @Nullable KeyValue next() throws CtlFailure, IOException {
     KeyValue next = peek();
     fetched.poll();

@@ -1,0 +1,15 @@
+package io.kvorum.node.ctl.client;
+
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.proto.mvcc.KeyValue;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/// The keys of one revision with their values, in key order.
+public interface SortedKeys {
+  /// Returns the next pair without consuming it, or null at the end.
+  @Nullable KeyValue peek() throws CtlFailure, IOException;
+
+  /// Takes the next pair; null at the end.
+  @Nullable KeyValue next() throws CtlFailure, IOException;
+}

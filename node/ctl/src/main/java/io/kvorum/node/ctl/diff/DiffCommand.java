@@ -1,0 +1,163 @@
+package io.kvorum.node.ctl.diff;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.node.backup.bolt.BoltFile;
+import io.kvorum.node.backup.bolt.DamagedBoltException;
+import io.kvorum.node.backup.etcd.BackupContents;
+import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.backup.etcd.BackupHash;
+import io.kvorum.node.backup.etcd.DamagedBackupException;
+import io.kvorum.node.ctl.client.KeyMergeJoin;
+import io.kvorum.node.ctl.client.KeyPager;
+import io.kvorum.node.ctl.client.KeySpan;
+import io.kvorum.node.ctl.client.RemoteStore;
+import io.kvorum.node.ctl.client.RpcErrors;
+import io.kvorum.node.ctl.client.SortedKeys;
+import io.kvorum.node.ctl.command.Invocation;
+import io.kvorum.node.ctl.command.Subcommand;
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.ctl.flags.FlagSpec;
+import io.kvorum.node.ctl.flags.FlagValues;
+import io.kvorum.node.ctl.format.OutputFormat;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/// `diff`: compares the keys with a prefix at two revisions, and can undo the differences.
+public final class DiffCommand {
+  /// The memory for keys from a backup file. More keys take more passes over the file.
+  private static final long MAX_FILE_PAGE_BYTES =
+      Math.min(256 << 20, Runtime.getRuntime().maxMemory() / 4);
+
+  public static final Subcommand DIFF =
+      Subcommand.of(
+              "diff",
+              "show what was added, changed and deleted since a revision, and put it back",
+              DiffCommand::run,
+              FlagSpec.number("from", "the old revision (with --from-file: the file's last)"),
+              FlagSpec.number("to", "the new revision; 0 means the latest"),
+              FlagSpec.text("prefix", "", "compare only the keys with this prefix"),
+              FlagSpec.text("from-file", "", "read the old revision from this backup file"),
+              FlagSpec.toggle("put-back", "give changed and deleted keys their old values again"),
+              FlagSpec.toggle("delete-added", "with --put-back: also delete the keys added since"))
+          .withDetails(
+              """
+              Look first. Then repeat the command with --put-back, and with --to set to the revision
+              in its last line. A key that has changed after --to is skipped, and so is a key whose
+              lease has ended. The exit code is 1 if any key was skipped.
+              """);
+
+  private final Invocation invocation;
+  private final FlagValues flags;
+  private final ByteString prefix;
+  private final RemoteStore store;
+  private final long to;
+
+  private DiffCommand(Invocation invocation) throws CtlFailure, IOException {
+    this.invocation = invocation;
+    flags = invocation.flags();
+    prefix = FlagValues.bytes(flags.raw("prefix"));
+    store = new RemoteStore(invocation.client(), KeySpan.prefix(prefix));
+    long latest = store.revision();
+    to = flags.number("to") == 0 ? latest : flags.number("to");
+    long highest = flags.isSet("from-file") ? to : Math.max(to, flags.number("from"));
+    if (highest > latest) {
+      throw CtlFailure.error(
+          "revision %d is in the future: the store is at revision %d".formatted(highest, latest));
+    }
+  }
+
+  private static void run(Invocation invocation) throws CtlFailure, IOException {
+    checkFlags(invocation);
+    var command = new DiffCommand(invocation);
+    long from = invocation.flags().number("from");
+    if (invocation.flags().isSet("from-file")) {
+      command.compareWithFile(Path.of(invocation.flags().text("from-file")), from);
+    } else {
+      command.compare(new KeyPager(command.store, from), from);
+    }
+  }
+
+  private static void checkFlags(Invocation invocation) throws CtlFailure {
+    invocation.requireArguments(0, "diff takes no arguments: use --prefix");
+    FlagValues flags = invocation.flags();
+    long from = flags.number("from");
+    long to = flags.number("to");
+    boolean fromFile = flags.isSet("from-file");
+    if (from < (fromFile ? 0 : 1) || to < 0) {
+      throw CtlFailure.badArguments("diff needs --from REVISION or --from-file; revisions begin at 1");
+    }
+    if (!fromFile && to > 0 && to < from) {
+      throw CtlFailure.badArguments("--to %d is before --from %d".formatted(to, from));
+    }
+    if (flags.on("put-back") && !flags.isSet("prefix")) {
+      throw CtlFailure.badArguments("--put-back needs --prefix; --prefix='' means all keys");
+    }
+    if (flags.on("delete-added") && !flags.on("put-back")) {
+      throw CtlFailure.badArguments("--delete-added needs --put-back");
+    }
+    if (!invocation.plain() && !invocation.settings().writeOut().equals("json")) {
+      throw OutputFormat.unsupported(invocation.settings().writeOut());
+    }
+  }
+
+  private void compareWithFile(Path path, long asked) throws CtlFailure, IOException {
+    if (!Files.isRegularFile(path)) {
+      throw CtlFailure.error("--from-file %s: no such file".formatted(path));
+    }
+    try (BackupFile file = BackupFile.open(path)) {
+      if (!file.hasHash()) {
+        throw new DamagedBackupException("it does not end with its hash: it is truncated, or no backup");
+      }
+      file.requireHash();
+      BoltFile database = BoltFile.open(file);
+      var contents = new BackupContents(database);
+      contents.requireKeys();
+      var history = new BackupHash(database);
+      long from = asked == 0 ? history.revision() : asked;
+      if (from < history.compactRevision() || from > history.revision()) {
+        throw CtlFailure.error(
+            "%s holds revisions %d to %d, but not %d"
+                .formatted(path, Math.max(1, history.compactRevision()), history.revision(), from));
+      }
+      compare(new BackupKeys(contents, prefix, from, MAX_FILE_PAGE_BYTES), from);
+    } catch (DamagedBackupException | DamagedBoltException e) {
+      throw CtlFailure.error(path + ": " + e.getMessage());
+    }
+  }
+
+  private void compare(SortedKeys old, long from) throws CtlFailure, IOException {
+    try {
+      report(new KeyMergeJoin(old, new KeyPager(store, to)), from);
+    } catch (CtlFailure failure) {
+      if (!RpcErrors.isCompacted(failure)) {
+        throw failure;
+      }
+      throw CtlFailure.error(
+          flags.isSet("from-file")
+              ? "revision %d has been compacted: use a later --to, or none".formatted(to)
+              : "revision %d has been compacted: use a later --from, or a backup with --from-file"
+                  .formatted(from));
+    }
+  }
+
+  private void report(KeyMergeJoin join, long from) throws CtlFailure, IOException {
+    // Read before the report begins, so that a refused revision prints nothing but its error.
+    Difference next = Difference.next(join);
+    var report = new DiffReport(invocation.console().output(), !invocation.plain(), from, to);
+    var putBack = new PutBack(store, flags.on("delete-added"), report);
+    for (; next != null; next = Difference.next(join)) {
+      if (flags.on("put-back")) {
+        putBack.add(next);
+      } else {
+        report.add(next, DiffReport.Fate.SHOWN);
+      }
+    }
+    putBack.flush();
+    report.finish(flags.on("put-back"));
+    if (report.skipped() > 0) {
+      throw CtlFailure.error(
+          "not all keys were put back: %d skipped, each with its reason".formatted(report.skipped()));
+    }
+  }
+}

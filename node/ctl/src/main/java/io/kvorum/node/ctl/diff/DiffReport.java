@@ -1,0 +1,141 @@
+package io.kvorum.node.ctl.diff;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.node.ctl.console.ConsoleOutput;
+import io.kvorum.node.ctl.console.GoText;
+import io.kvorum.node.ctl.format.GoJsonWriter;
+import io.kvorum.node.proto.mvcc.KeyValue;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// Prints differences as they are found, and their counts at the end.
+final class DiffReport {
+  /// A line shows this much of a value. JSON has all of it.
+  private static final int MAX_SHOWN_BYTES = 48;
+
+  /// What `--put-back` has done with a key.
+  enum Fate {
+    SHOWN("", ""),
+    PUT_BACK("putBack", "undone"),
+    KEPT("kept", "kept"),
+    CHANGED_AGAIN("changedAgain", "SKIPPED, it has changed again"),
+    LEASE_ENDED("leaseEnded", "SKIPPED, its lease has ended"),
+    TOO_LARGE("tooLarge", "SKIPPED, the store refuses a request of this size");
+
+    private final String json;
+    private final String text;
+
+    Fate(String json, String text) {
+      this.json = json;
+      this.text = text;
+    }
+  }
+
+  private final ConsoleOutput output;
+  private final @Nullable GoJsonWriter json;
+  private final long from;
+  private final long to;
+  private final Map<Enum<?>, Long> counts = new HashMap<>();
+
+  /// Prints the head of the report.
+  DiffReport(ConsoleOutput output, boolean asJson, long from, long to) throws IOException {
+    this.output = output;
+    this.from = from;
+    this.to = to;
+    json = asJson ? new GoJsonWriter(output) : null;
+    if (json != null) {
+      json.begin().name("from").number(from).name("to").number(to).name("changes").beginList();
+    }
+  }
+
+  void add(Difference difference, Fate fate) throws IOException {
+    counts.merge(difference.kind(), 1L, Long::sum);
+    counts.merge(fate, 1L, Long::sum);
+    String kind = difference.kind().name().toLowerCase(Locale.ROOT);
+    if (json == null) {
+      output.line(
+          "%-7s  %s  %s%s"
+              .formatted(
+                  kind,
+                  GoText.quote(difference.key()),
+                  contents(difference.before(), difference.after()),
+                  fate == Fate.SHOWN ? "" : ": " + fate.text));
+      return;
+    }
+    json.item().begin().name("type").text(kind).name("key").bytes(difference.key());
+    write(json, "before", difference.before());
+    write(json, "after", difference.after());
+    if (fate != Fate.SHOWN) {
+      json.name("outcome").text(fate.json);
+    }
+    json.end();
+  }
+
+  void finish(boolean putBack) throws IOException {
+    long added = count(Difference.Kind.ADDED);
+    long changed = count(Difference.Kind.CHANGED);
+    long deleted = count(Difference.Kind.DELETED);
+    if (json == null) {
+      String undone =
+          "; %d undone, %d kept, %d skipped".formatted(undone(), count(Fate.KEPT), skipped());
+      output.line(
+          "%d added, %d changed, %d deleted from revision %d to %d%s"
+              .formatted(added, changed, deleted, from, to, putBack ? undone : ""));
+      return;
+    }
+    json.endList().name("added").number(added).name("changed").number(changed);
+    json.name("deleted").number(deleted);
+    if (putBack) {
+      json.name("putBack").number(undone()).name("skipped").number(skipped());
+    }
+    json.end();
+    output.line("");
+  }
+
+  private long undone() {
+    return count(Fate.PUT_BACK);
+  }
+
+  long skipped() {
+    return count(Fate.CHANGED_AGAIN) + count(Fate.LEASE_ENDED) + count(Fate.TOO_LARGE);
+  }
+
+  private long count(Enum<?> what) {
+    return counts.getOrDefault(what, 0L);
+  }
+
+  private static void write(GoJsonWriter json, String name, @Nullable KeyValue pair)
+      throws IOException {
+    if (pair != null) {
+      json.name(name).begin().name("value").bytes(pair.getValue());
+      json.name("mod_revision").number(pair.getModRevision());
+      json.name("lease").number(pair.getLease()).end();
+    }
+  }
+
+  /// Of two long values, the part is shown where they begin to differ.
+  private static String contents(@Nullable KeyValue before, @Nullable KeyValue after) {
+    if (before == null || after == null) {
+      return content(before, 0) + content(after, 0);
+    }
+    int same = Arrays.mismatch(before.getValue().toByteArray(), after.getValue().toByteArray());
+    int start = same < MAX_SHOWN_BYTES ? 0 : same - MAX_SHOWN_BYTES / 4;
+    return content(before, start) + " -> " + content(after, start);
+  }
+
+  private static String content(@Nullable KeyValue pair, int start) {
+    if (pair == null) {
+      return "";
+    }
+    ByteString value = pair.getValue();
+    int end = Math.min(value.size(), start + MAX_SHOWN_BYTES);
+    return (start > 0 ? "..." : "")
+        + GoText.quote(value.substring(start, end))
+        + (end < value.size() ? "... (%d bytes)".formatted(value.size()) : "")
+        + (pair.getLease() == 0 ? "" : " (lease %x)".formatted(pair.getLease()));
+  }
+}

@@ -1,0 +1,54 @@
+package io.kvorum.node.ctl.diff;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.node.ctl.client.KeyMergeJoin;
+import io.kvorum.node.ctl.client.KeyMergeJoin.Pair;
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.proto.mvcc.KeyValue;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/// A key whose value or lease differs between the old state and the new one.
+///
+/// @param before null if the key was added
+/// @param after null if the key was deleted
+record Difference(ByteString key, @Nullable KeyValue before, @Nullable KeyValue after) {
+  /// What has happened to the key.
+  enum Kind {
+    ADDED,
+    CHANGED,
+    DELETED
+  }
+
+  /// Returns the next difference in a join of old and new keys, or null at its end.
+  static @Nullable Difference next(KeyMergeJoin join) throws CtlFailure, IOException {
+    for (Pair pair = join.next(); pair != null; pair = join.next()) {
+      Difference found =
+          switch (pair) {
+            case Pair.SourceOnly(KeyValue before) -> new Difference(before.getKey(), before, null);
+            case Pair.TargetOnly(KeyValue after) -> new Difference(after.getKey(), null, after);
+            case Pair.Both(KeyValue before, KeyValue after) ->
+                new Difference(before.getKey(), before, after);
+          };
+      if (!found.wasBefore(found.after)) {
+        return found;
+      }
+    }
+    return null;
+  }
+
+  /// Whether this is the key's old content. Revisions and versions do not count.
+  boolean wasBefore(@Nullable KeyValue content) {
+    if (before == null || content == null) {
+      return before == null && content == null;
+    }
+    return before.getValue().equals(content.getValue()) && before.getLease() == content.getLease();
+  }
+
+  Kind kind() {
+    if (before == null) {
+      return Kind.ADDED;
+    }
+    return after == null ? Kind.DELETED : Kind.CHANGED;
+  }
+}

@@ -1,0 +1,130 @@
+package io.kvorum.node.ctl.diff;
+
+import io.kvorum.node.ctl.client.RemoteStore;
+import io.kvorum.node.ctl.client.TxnBatch;
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.ctl.diff.DiffReport.Fate;
+import io.kvorum.node.proto.etcd.Compare;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.RangeResponse;
+import io.kvorum.node.proto.etcd.RequestOp;
+import io.kvorum.node.proto.etcd.TxnRequest;
+import io.kvorum.node.proto.etcd.TxnResponse;
+import io.kvorum.node.proto.mvcc.KeyValue;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Undoes differences, in transactions that require each key to be as the diff has read it.
+///
+/// A refused transaction is split in halves until the refusal belongs to one key. So one changed
+/// key or ended lease does not hold up the others, and neither do a server's lower limits.
+final class PutBack {
+  /// etcd's default for `--max-txn-ops`.
+  private static final int MAX_KEYS = 128;
+
+  private static final int MAX_BYTES = 1 << 20;
+  private static final String NO_LEASE = "etcdserver: requested lease not found";
+  private static final List<String> TOO_LARGE =
+      List.of("too many operations", "request is too large", "code = ResourceExhausted");
+
+  private final RemoteStore store;
+  private final boolean deleteAdded;
+  private final DiffReport report;
+  private final List<Difference> waiting = new ArrayList<>();
+  private long waitingBytes;
+
+  PutBack(RemoteStore store, boolean deleteAdded, DiffReport report) {
+    this.store = store;
+    this.deleteAdded = deleteAdded;
+    this.report = report;
+  }
+
+  void add(Difference difference) throws CtlFailure, IOException {
+    long bytes = bytes(difference);
+    if (waiting.size() == MAX_KEYS || waitingBytes + bytes > MAX_BYTES) {
+      flush();
+    }
+    waiting.add(difference);
+    waitingBytes += bytes;
+  }
+
+  void flush() throws CtlFailure, IOException {
+    undo(waiting);
+    waiting.clear();
+    waitingBytes = 0;
+  }
+
+  private static long bytes(Difference difference) {
+    KeyValue before = difference.before();
+    KeyValue after = difference.after();
+    return (before == null ? 0L : before.getSerializedSize())
+        + (after == null ? 0L : after.getSerializedSize());
+  }
+
+  private void undo(List<Difference> differences) throws CtlFailure, IOException {
+    List<Difference> wanted = differences.stream().filter(this::isWanted).toList();
+    Optional<Fate> fate = wanted.isEmpty() ? Optional.of(Fate.KEPT) : commit(wanted);
+    if (fate.isEmpty()) {
+      undo(differences.subList(0, differences.size() / 2));
+      undo(differences.subList(differences.size() / 2, differences.size()));
+      return;
+    }
+    for (Difference difference : differences) {
+      report.add(difference, isWanted(difference) ? fate.get() : Fate.KEPT);
+    }
+  }
+
+  private boolean isWanted(Difference difference) {
+    return deleteAdded || difference.before() != null;
+  }
+
+  /// Returns the fate of all these keys, or empty if they must be tried apart.
+  private Optional<Fate> commit(List<Difference> differences) throws CtlFailure, IOException {
+    boolean isSingle = differences.size() == 1;
+    try {
+      TxnResponse response = store.commit(transaction(differences));
+      if (response.getSucceeded()) {
+        return Optional.of(Fate.PUT_BACK);
+      }
+      return isSingle ? Optional.of(refused(differences.getFirst(), response)) : Optional.empty();
+    } catch (CtlFailure failure) {
+      boolean lacksLease = failure.text().equals(NO_LEASE);
+      if (!lacksLease && TOO_LARGE.stream().noneMatch(failure.text()::contains)) {
+        throw failure;
+      }
+      return isSingle
+          ? Optional.of(lacksLease ? Fate.LEASE_ENDED : Fate.TOO_LARGE)
+          : Optional.empty();
+    }
+  }
+
+  /// The key may be back already: after an earlier run, or a retry whose first answer was lost.
+  private static Fate refused(Difference difference, TxnResponse response) {
+    RangeResponse now = response.getResponses(0).getResponseRange();
+    return difference.wasBefore(now.getKvsCount() == 0 ? null : now.getKvs(0))
+        ? Fate.PUT_BACK
+        : Fate.CHANGED_AGAIN;
+  }
+
+  private static TxnRequest transaction(List<Difference> differences) {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (Difference difference : differences) {
+      KeyValue before = difference.before();
+      KeyValue after = difference.after();
+      txn.addCompare(
+          Compare.newBuilder()
+              .setKey(difference.key())
+              .setTarget(Compare.CompareTarget.MOD)
+              .setModRevision(after == null ? 0 : after.getModRevision()));
+      txn.addSuccess(before == null ? TxnBatch.delete(difference.key()) : TxnBatch.put(before));
+    }
+    if (differences.size() == 1) {
+      txn.addFailure(
+          RequestOp.newBuilder()
+              .setRequestRange(RangeRequest.newBuilder().setKey(differences.getFirst().key())));
+    }
+    return txn.build();
+  }
+}

@@ -1,0 +1,5 @@
+/// `diff`: what has changed since a revision or a backup, and putting it back.
+@NullMarked
+package io.kvorum.node.ctl.diff;
+
+import org.jspecify.annotations.NullMarked;
