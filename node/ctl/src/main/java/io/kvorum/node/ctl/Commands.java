@@ -1,9 +1,9 @@
 package io.kvorum.node.ctl;
 
-import io.kvorum.node.ctl.diff.DiffCommand;
 import io.kvorum.node.ctl.command.CompletionCommand;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.command.Subcommand.Group;
+import io.kvorum.node.ctl.diff.DiffCommand;
 import io.kvorum.node.ctl.discovery.DiscoveryCommand;
 import io.kvorum.node.ctl.migrate.MigrateCommand;
 import io.kvorum.node.ctl.migrate.MirrorCommand;

@@ -1,16 +1,16 @@
 package io.kvorum.node.backup.etcd;
 
-import io.kvorum.node.core.kv.read.HistoryWalk;
-import java.util.function.Consumer;
 import io.kvorum.node.backup.bolt.BoltEntries;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.core.kv.apply.HistoryImport;
 import io.kvorum.node.core.kv.model.Lease;
+import io.kvorum.node.core.kv.read.HistoryWalk;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 

@@ -85,7 +85,8 @@ public final class DiffCommand {
     long to = flags.number("to");
     boolean fromFile = flags.isSet("from-file");
     if (from < (fromFile ? 0 : 1) || to < 0) {
-      throw CtlFailure.badArguments("diff needs --from REVISION or --from-file; revisions begin at 1");
+      throw CtlFailure.badArguments(
+          "diff needs --from REVISION or --from-file; revisions begin at 1");
     }
     if (!fromFile && to > 0 && to < from) {
       throw CtlFailure.badArguments("--to %d is before --from %d".formatted(to, from));
@@ -107,7 +108,7 @@ public final class DiffCommand {
     }
     try (BackupFile file = BackupFile.open(path)) {
       if (!file.hasHash()) {
-        throw new DamagedBackupException("it does not end with its hash: it is truncated, or no backup");
+        throw CtlFailure.error(path + " does not end with its hash: it is truncated, or no backup");
       }
       file.requireHash();
       BoltFile database = BoltFile.open(file);
@@ -157,7 +158,8 @@ public final class DiffCommand {
     report.finish(flags.on("put-back"));
     if (report.skipped() > 0) {
       throw CtlFailure.error(
-          "not all keys were put back: %d skipped, each with its reason".formatted(report.skipped()));
+          "not all keys were put back: %d skipped, each with its reason"
+              .formatted(report.skipped()));
     }
   }
 }

@@ -66,7 +66,8 @@ final class DiffCommandTest {
     ctl("lease revoke " + lease);
     ctl("put /b outside");
     assertThat(ctl("diff --from 7 --prefix /a/g").output())
-        .isEqualTo("deleted  \"/a/gone\"  \"1\"\n0 added, 0 changed, 1 deleted from revision 7 to 15\n");
+        .isEqualTo(
+            "deleted  \"/a/gone\"  \"1\"\n0 added, 0 changed, 1 deleted from revision 7 to 15\n");
     ctl("put /a/raced 3");
 
     String expected =
@@ -107,7 +108,8 @@ final class DiffCommandTest {
           Map<String, String> expected = read(prefix);
           long to = change(prefix, 400, random);
           ctl("snapshot save " + backup);
-          assertThat(readInSmallPages(backup, prefix, from)).containsExactlyElementsOf(pairs(expected));
+          assertThat(readInSmallPages(backup, prefix, from))
+              .containsExactlyElementsOf(pairs(expected));
 
           for (int i = 0; i < 5; i++) {
             String key = prefix + random.nextInt(300);

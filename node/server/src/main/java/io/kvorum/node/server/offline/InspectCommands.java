@@ -142,7 +142,7 @@ final class InspectCommands {
     if (view.compactRevision() >= 0) {
       result.addProperty("compactRevision", view.compactRevision());
     }
-    result.addProperty("time", member.logWritten().truncatedTo(ChronoUnit.SECONDS).toString());
+    result.addProperty("time", member.lastWrite().truncatedTo(ChronoUnit.SECONDS).toString());
     result.addProperty("keys", view.keys());
     result.addProperty("sizeBytes", view.bytesInUse());
     if (arguments.isOn(HASH)) {

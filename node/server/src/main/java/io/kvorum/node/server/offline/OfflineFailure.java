@@ -68,7 +68,9 @@ final class OfflineFailure extends RuntimeException {
   private static OfflineFailure of(StartFailure failure) {
     String text = String.valueOf(failure.getMessage());
     return switch (failure.exitCode()) {
-      case FATAL, UNKNOWN_FLAG, NEWER_DATA, REMOVED -> invalid(text);
+      // An earlier attempt may still hold the directory's lock.
+      case FATAL -> new OfflineFailure(Reason.INVALID_ARGUMENT, text, text.contains(" is in use "));
+      case UNKNOWN_FLAG, NEWER_DATA, REMOVED -> invalid(text);
       case DAMAGED_LOG, DAMAGED_STATE, IDENTITY_LOST -> new OfflineFailure(Reason.DAMAGED, text);
       case DISK_FAILED ->
           isDiskFull(failure)

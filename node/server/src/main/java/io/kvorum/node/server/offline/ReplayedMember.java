@@ -67,6 +67,16 @@ record ReplayedMember(ReadView view, HardState hardState, long appliedIndex, Ins
     }
   }
 
+  /// When the last revision was written, at the latest. The revision clock knows unless the member
+  /// stopped before the next note. Elections and restarts also change the log's files.
+  Instant lastWrite() {
+    return view.archive()
+        .newestNote()
+        .filter(note -> note.revision() == view.revision())
+        .map(note -> Instant.ofEpochMilli(note.unixMillis()))
+        .orElse(logWritten);
+  }
+
   private static ReplayedMember replay(
       Source source, RocksStore store, @Nullable LogPosition installed, ProgressLines progress) {
     KvStateMachine kv = KvStateMachine.open(store, ApplyBounds.within(HEAP_BYTES));

@@ -1,0 +1,119 @@
+package io.kvorum.node.server.offline;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.server.bootstrap.DataDirectory;
+import io.kvorum.node.server.offline.CrashedMember.Moment;
+import io.kvorum.node.server.snapshot.StateFolder;
+import io.kvorum.testkit.Seeds;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// `inspect` and `save-snapshot` find a member's whole log, and leave its directory as it was.
+final class InspectCommandsTest {
+  @TempDir Path folder;
+
+  @ParameterizedTest
+  @EnumSource
+  void crashedMember_isReadWhole_andUnchanged(Moment moment) {
+    Seeds.forEachSeed(
+        1,
+        (seed, random) -> {
+          Path data = folder.resolve("member" + seed);
+          MemberHistory history = CrashedMember.create(data, moment, random);
+          Map<Path, String> before = OfflineRun.fingerprint(data);
+          Path backup = folder.resolve("saved.db");
+          Path work = folder.resolve("work");
+
+          var inspected =
+              OfflineRun.of("inspect", "--data-dir", data, "--hash", "--work-dir", work);
+          var saved = OfflineRun.of("save-snapshot", backup, "--data-dir", data);
+
+          assertThat(OfflineRun.fingerprint(data)).isEqualTo(before);
+          assertThat(work).isEmptyDirectory();
+          assertThat(inspected.number("lastIndex")).isEqualTo(history.lastIndex());
+          assertThat(inspected.number("revision")).isEqualTo(history.revision());
+          assertThat(inspected.number("hash")).isEqualTo(history.hash());
+          assertThat(saved.success().get("sha256").getAsString())
+              .isEqualTo(OfflineRun.sha256(backup));
+          Path restored = folder.resolve("restored" + seed);
+          OfflineRun.of("restore-snapshot", backup, "--data-dir", restored).success();
+          assertThat(OfflineRun.of("inspect", "--data-dir", restored, "--hash").number("hash"))
+              .isEqualTo(history.hash());
+        });
+  }
+
+  @Test
+  void directoryWithoutAMember_isRefused() throws IOException {
+    Path data = folder.resolve("data");
+    refused(data, "NoData", "no member has stored data in " + data);
+    assertThat(data).doesNotExist();
+    DataDirectory.open(data, data.resolve("member/log")).close();
+    refused(data, "NoData", "no member has stored data");
+    Files.createDirectory(data.resolve("member/snap"));
+    refused(data, "InvalidArgument", "contains etcd's data");
+  }
+
+  /// Each defect is found before the one that was added before it.
+  @Test
+  void damagedOrNewerDirectory_isRefused() throws IOException {
+    Path data = folder.resolve("data");
+    var _ = CrashedMember.create(data, Moment.COMPACTING, new SplittableRandom(1));
+    Path member = data.resolve("member");
+    Files.delete(CrashedMember.newestSegment(member.resolve("log")));
+    refused(data, "Damaged", "lacks entry");
+    StateFolder.delete(member.resolve("log"));
+    refused(data, "Damaged", "--wal-dir");
+    try (Stream<Path> files = Files.walk(member.resolve("state"))) {
+      for (Path table : files.filter(file -> file.toString().endsWith(".sst")).toList()) {
+        byte[] bytes = Files.readAllBytes(table);
+        bytes[10] ^= 1;
+        Files.write(table, bytes);
+      }
+    }
+    refused(data, "Damaged", "checksum mismatch");
+    StateFolder.delete(member.resolve("state"));
+    refused(data, "Damaged", "holds no state");
+    Files.writeString(member.resolve("IDENTITY"), "x");
+    refused(data, "Damaged", "IDENTITY is damaged");
+    Files.writeString(member.resolve("FORMAT"), "99");
+    refused(data, "InvalidArgument", "run a newer version");
+  }
+
+  @Test
+  void placeInsideTheDirectory_isNotWrittenTo() throws IOException {
+    Path data = folder.resolve("data");
+    var _ = CrashedMember.create(data, Moment.WRITING_THE_LOG, new SplittableRandom(1));
+    Path link = Files.createSymbolicLink(folder.resolve("link"), data);
+    Map<Path, String> before = OfflineRun.fingerprint(data);
+    OfflineRun.of("save-snapshot", link.resolve("x.db"), "--data-dir", data)
+        .assertFailed("InvalidArgument", "must stay unchanged");
+    OfflineRun.of("inspect", "--data-dir", link, "--work-dir", data.resolve("a/b"))
+        .assertFailed("InvalidArgument", "must stay unchanged");
+    assertThat(OfflineRun.fingerprint(data)).isEqualTo(before);
+  }
+
+  @Test
+  void mistakeOnTheCommandLine_isAResultThatFitsATerminationMessage() {
+    OfflineRun.of("inspect").assertFailed("InvalidArgument", "--data-dir is required");
+    OfflineRun.of("save-snapshot").assertFailed("InvalidArgument", "exactly one argument");
+    var run = OfflineRun.of("inspect", "--" + "\1".repeat(5_000));
+    run.assertFailed("InvalidArgument", "unknown flag");
+    assertThat(run.result().toString()).hasSizeLessThan(3_500);
+  }
+
+  private void refused(Path data, String reason, String message) {
+    Path backup = folder.resolve("never.db");
+    OfflineRun.of("inspect", "--data-dir", data).assertFailed(reason, message);
+    OfflineRun.of("save-snapshot", backup, "--data-dir", data).assertFailed(reason, message);
+    assertThat(backup).doesNotExist();
+  }
+}

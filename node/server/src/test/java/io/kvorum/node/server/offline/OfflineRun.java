@@ -1,0 +1,71 @@
+package io.kvorum.node.server.offline;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.runtime.config.ExitCode;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/// One offline command that has run in this process.
+record OfflineRun(ExitCode exitCode, JsonObject result) {
+  static OfflineRun of(Object... words) {
+    var line = new ArrayList<>(Arrays.stream(words).map(String::valueOf).toList());
+    line.add("--result-file=-");
+    var output = new ByteArrayOutputStream();
+    var stream = new PrintStream(output, true, StandardCharsets.UTF_8);
+    ExitCode code = OfflineCommands.run(line, stream, stream);
+    List<String> results =
+        output
+            .toString(StandardCharsets.UTF_8)
+            .lines()
+            .filter(text -> text.startsWith("{"))
+            .toList();
+    return new OfflineRun(code, JsonParser.parseString(results.getLast()).getAsJsonObject());
+  }
+
+  JsonObject success() {
+    assertThat(exitCode).as(result.toString()).isEqualTo(ExitCode.GRACEFUL);
+    return result;
+  }
+
+  long number(String field) {
+    return success().get(field).getAsLong();
+  }
+
+  void assertFailed(String reason, String message) {
+    assertThat(exitCode).as(result.toString()).isEqualTo(ExitCode.FATAL);
+    JsonObject error = result.getAsJsonObject("error");
+    assertThat(error.get("message").getAsString()).contains(message);
+    assertThat(error.get("reason").getAsString()).as(result.toString()).isEqualTo(reason);
+  }
+
+  /// Every name in a tree with its content's hash and the time of its inode's last change.
+  static Map<Path, String> fingerprint(Path tree) throws IOException {
+    var found = new TreeMap<Path, String>();
+    try (Stream<Path> paths = Files.walk(tree)) {
+      for (Path path : paths.toList()) {
+        String content = Files.isDirectory(path) ? "" : sha256(path);
+        found.put(path, Files.getAttribute(path, "unix:ctime") + content);
+      }
+    }
+    return found;
+  }
+
+  static String sha256(Path file) throws IOException {
+    return HexFormat.of().formatHex(BackupFile.sha256().digest(Files.readAllBytes(file)));
+  }
+}
