@@ -4,16 +4,19 @@ import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Accounts;
 import io.kvorum.node.core.kv.auth.AuthRole;
 import io.kvorum.node.core.kv.auth.User;
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.read.HistoryWalk;
 import io.kvorum.node.core.kv.read.KeyCounts;
+import io.kvorum.node.core.kv.read.PresentKeys;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.CompactionProgress;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 
 /// Fills an empty store with the history of another one, in revision order. The resulting rows are
@@ -30,7 +33,11 @@ public final class HistoryImport {
 
   private final KvStore store;
   private final List<HistoryWalk.Change> changes = new ArrayList<>();
+  private final SeenKeys seen = new SeenKeys();
+
+  /// One bucket for all keys. [#finish] splits it, which is far cheaper than doing so on the way.
   private KeyCounts counts;
+
   private long changesBytes;
   private long bytesAdded;
   private long revision = 1;
@@ -102,6 +109,9 @@ public final class HistoryImport {
     long removed = Math.min(compacted.removedUpTo(), compacted.compactRevision());
     KvStore.Batch batch = store.newBatch();
     state.write(batch);
+    var buckets = new KeyCounts.Edit(KeyCounts.read(store.latest()));
+    buckets.add(Bytes.EMPTY, counts.total());
+    counts = buckets.write(batch, new PresentKeys(store.latest(), counts));
     new CompactionProgress(removed, removed, Math.max(removed, 0), 0, 0).write(batch);
     store.write(batch);
   }
@@ -118,17 +128,29 @@ public final class HistoryImport {
 
   private void write(List<Lease> leases) {
     var workspace = new Workspace(store, counts, bytesAdded, BOUNDS);
-    List<byte[]> keys = changes.stream().map(change -> change.current().key().array()).toList();
+    var isNew = new BitSet(changes.size());
+    var toRead = new ArrayList<byte[]>();
+    for (int i = 0; i < changes.size(); i++) {
+      Bytes key = changes.get(i).current().key();
+      if (seen.add(key)) {
+        isNew.set(i);
+      } else {
+        toRead.add(key.array());
+      }
+    }
+    int used = 0;
     int fetched = 0;
     for (int i = 0; i < changes.size(); i++) {
-      if (i == fetched) {
-        fetched += workspace.prefetch(keys.subList(i, keys.size()));
+      if (isNew.get(i)) {
+        workspace.keep(changes.get(i).current().key(), null);
+      } else if (used++ == fetched) {
+        fetched += workspace.prefetch(toRead.subList(fetched, toRead.size()));
       }
       write(workspace, changes.get(i));
       revision = changes.get(i).main();
     }
     leases.forEach(workspace::putLease);
-    workspace.commit(AppliedState.INITIAL);
+    workspace.commitRows();
     counts = workspace.counts();
     bytesAdded = workspace.bytesAdded();
     changes.clear();

@@ -154,12 +154,7 @@ final class Workspace implements Keyspace {
 
   /// Writes the buffered changes together with `state`, and starts a new batch.
   void commit(AppliedState state) {
-    for (Map.Entry<Bytes, Cell> entry : cells.entrySet()) {
-      Cell cell = entry.getValue();
-      if (cell.changed) {
-        writeLive(entry.getKey(), cell.current);
-      }
-    }
+    writeChangedCells();
     v2.drainTo(batch);
     committed = counts.write(batch, this);
     state.withBytesAdded(bytesAdded).write(batch);
@@ -169,6 +164,22 @@ final class Workspace implements Keyspace {
     cells.clear();
     readBytes = 0;
     heldBytes = 0;
+  }
+
+  /// Writes the buffered changes without the key counts and the state, for an import that writes
+  /// those once at its end. The workspace must not be used again.
+  void commitRows() {
+    writeChangedCells();
+    store.write(batch);
+  }
+
+  private void writeChangedCells() {
+    for (Map.Entry<Bytes, Cell> entry : cells.entrySet()) {
+      Cell cell = entry.getValue();
+      if (cell.changed) {
+        writeLive(entry.getKey(), cell.current);
+      }
+    }
   }
 
   private void writeLive(Bytes key, @Nullable StoredVersion current) {
@@ -201,8 +212,8 @@ final class Workspace implements Keyspace {
     return read;
   }
 
-  /// Caches a version that a walk has read.
-  void keep(Bytes key, StoredVersion stored) {
+  /// Caches a version that a walk has read, or null for a key that is known not to exist.
+  void keep(Bytes key, @Nullable StoredVersion stored) {
     if (!cells.containsKey(key)) {
       remember(key, stored);
     }

@@ -6,6 +6,7 @@ import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.RandomCommands;
 import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.Bytes;
+import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.Outcome;
@@ -17,6 +18,7 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /// A store filled from another one's history answers as that one does.
@@ -50,6 +52,33 @@ final class HistoryImportTest {
           finish(copy);
           assertSame(kv, KvStateMachine.open(copy));
         });
+  }
+
+  /// More changes than one write holds, and more keys than one bucket of the counts.
+  @Test
+  void manyKeys_areCountedInEveryRange() {
+    var random = new SplittableRandom(1);
+    KvStateMachine kv = KvStateMachine.open(new MemoryStore());
+    var entries = new ArrayList<Committed>();
+    for (int i = 1; i <= 6_000; i++) {
+      Bytes key = Bytes.utf8("k" + random.nextInt(4_000));
+      Command command =
+          random.nextInt(5) == 0
+              ? new Command.DeleteRange(key, Bytes.EMPTY, false)
+              : Command.Put.of(key, Bytes.utf8("v" + i));
+      entries.add(new Committed.CommandEntry(i, 1, CommandCodec.encode(i, command)));
+    }
+    try (ReadView expected = kv.apply(entries).view();
+        ReadView found = KvStateMachine.open(imported(kv)).view()) {
+      assertThat(found.hash(0)).isEqualTo(expected.hash(0));
+      for (int digit = 0; digit < 10; digit++) {
+        RangeQuery count = RangeQuery.of(Bytes.utf8("k" + digit), Bytes.utf8("l")).withCountOnly();
+        assertThat(found.range(count, new PageCounts()))
+            .isEqualTo(expected.range(count, new PageCounts()));
+      }
+      RangeQuery few = RangeQuery.of(Bytes.utf8("k20"), Bytes.utf8("k21"));
+      assertThat(found.maxRowsOf(few)).isLessThan(found.keys() / 2);
+    }
   }
 
   @Test
