@@ -1,0 +1,21 @@
+package io.kvorum.node.backup.etcd;
+
+import java.nio.ByteBuffer;
+
+/// The bucket of a backup that holds the history, one row for each change.
+public final class KeyBucket {
+
+  public static final String NAME = EtcdBuckets.KEY;
+
+  private KeyBucket() {}
+
+  /// The revision of the change with this row key.
+  public static long revision(byte[] rowKey) {
+    return EtcdRows.main(rowKey);
+  }
+
+  /// The position of that change in its revision, from 0.
+  public static long position(byte[] rowKey) {
+    return ByteBuffer.wrap(rowKey).getLong(Long.BYTES + 1);
+  }
+}

@@ -1,0 +1,63 @@
+package io.kvorum.node.backup.etcd;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.node.backup.bolt.BoltEntries;
+import io.kvorum.node.backup.bolt.BoltFile;
+import io.kvorum.node.proto.archive.BackupRow;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// The rows of a backup that have no history: leases, users and roles.
+public record LeasesAndAccounts(List<BackupRow> rows) {
+
+  static final List<String> BUCKETS =
+      List.of(EtcdBuckets.AUTH, EtcdBuckets.AUTH_ROLES, EtcdBuckets.AUTH_USERS, EtcdBuckets.LEASE);
+
+  private static final Comparator<BackupRow> ORDER =
+      Comparator.comparing(BackupRow::getBucket)
+          .thenComparing(BackupRow::getKey, ByteString.unsignedLexicographicalComparator());
+
+  public LeasesAndAccounts {
+    rows = rows.stream().sorted(ORDER).toList();
+  }
+
+  public static LeasesAndAccounts of(BoltFile file) {
+    var rows = new ArrayList<BackupRow>();
+    for (String bucket : BUCKETS) {
+      try (BoltEntries entries = file.entries(bucket)) {
+        while (entries.next()) {
+          rows.add(
+              BackupRow.newBuilder()
+                  .setBucket(bucket)
+                  .setKey(ByteString.copyFrom(entries.key()))
+                  .setValue(ByteString.copyFrom(entries.value()))
+                  .build());
+        }
+      }
+    }
+    return new LeasesAndAccounts(rows);
+  }
+
+  /// A hash that is equal for equal rows, in hex.
+  public String sha256() {
+    MessageDigest digest = BackupFile.sha256();
+    rows.forEach(row -> digest.update(row.toByteArray()));
+    return HexFormat.of().formatHex(digest.digest());
+  }
+
+  Map<byte[], byte[]> bucket(String name) {
+    Map<byte[], byte[]> bucket = new TreeMap<>(Arrays::compareUnsigned);
+    for (BackupRow row : rows) {
+      if (row.getBucket().equals(name)) {
+        bucket.put(row.getKey().toByteArray(), row.getValue().toByteArray());
+      }
+    }
+    return bucket;
+  }
+}
