@@ -1,0 +1,283 @@
+package io.kvorum.node.archive.catalog;
+
+import io.kvorum.node.archive.ArchiveException;
+import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.destination.DestinationException;
+import io.kvorum.node.archive.destination.StoredObject;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/// What one listing of a cluster's folder shows, and what this run has learned or added since.
+/// Manifests are read only when they are asked for.
+public final class Catalog {
+
+  /// The folder of the objects that take sequence numbers.
+  public static final String SEQUENCE = "sequence/";
+
+  /// The folder of the notes that end a chain.
+  public static final String ENDED = "ended/";
+
+  /// The folder of the claims. The one with the highest number names the owner.
+  public static final String OWNER = "owner/";
+
+  private static final Pattern NUMBERED = Pattern.compile("[a-z]+/(\\d{8,18})\\b");
+
+  private final ClusterFolder folder;
+  private final NavigableMap<String, StoredObject> objects = new TreeMap<>();
+  private final List<BackupName> backups = new ArrayList<>();
+  private final Map<BackupName, Manifest> manifests = new HashMap<>();
+  private final Map<BackupName, String> damage = new HashMap<>();
+  private final Set<BackupName> noted = new HashSet<>();
+  private long lastSequence;
+
+  Catalog(ClusterFolder folder, List<StoredObject> listed) {
+    this.folder = folder;
+    for (StoredObject object : listed) {
+      objects.put(object.name().substring(folder.clusterId().length() + 1), object);
+    }
+    for (String object : objects.keySet()) {
+      lastSequence = Math.max(lastSequence, object.startsWith(OWNER) ? 0 : number(object));
+      if (object.startsWith("manifests/") && object.endsWith(".json")) {
+        backupOf(object).ifPresent(this::check);
+      } else if (object.startsWith("damaged/")) {
+        backupOf(object).ifPresent(noted::add);
+      }
+    }
+    backups.sort(BackupName.ORDER);
+  }
+
+  /// The backup that an object belongs to.
+  public static Optional<BackupName> backupOf(String object) {
+    int start = object.indexOf('/') + 1;
+    int end = object.lastIndexOf('.');
+    return end > start ? BackupName.parse(object.substring(start, end)) : Optional.empty();
+  }
+
+  /// The number that an object's name starts with, or 0.
+  public static long number(String object) {
+    Matcher numbered = NUMBERED.matcher(object);
+    return numbered.lookingAt() ? Long.parseLong(numbered.group(1)) : 0;
+  }
+
+  private void check(BackupName name) {
+    backups.add(name);
+    StoredObject data = objects.get(name.dataObject());
+    if (data == null) {
+      found(name, name.dataObject(), "is missing");
+    } else if (data.size() != name.sizeBytes()) {
+      foundSize(name, data.size());
+    }
+  }
+
+  public ClusterFolder folder() {
+    return folder;
+  }
+
+  /// The listed objects by name.
+  public SortedMap<String, StoredObject> objects() {
+    return objects;
+  }
+
+  /// All backups that have a manifest, in [BackupName#ORDER].
+  public List<BackupName> backups() {
+    return List.copyOf(backups);
+  }
+
+  public Optional<BackupName> newest() {
+    return backups.isEmpty() ? Optional.empty() : Optional.of(backups.getLast());
+  }
+
+  public Chain chain(long number) {
+    return new Chain(backups.stream().filter(name -> name.chain() == number).toList());
+  }
+
+  /// The chains, oldest first.
+  public List<Chain> chains() {
+    return Chain.split(backups);
+  }
+
+  /// The backups whose data is there without a manifest.
+  public List<BackupName> orphans() {
+    Set<String> known = backups.stream().map(BackupName::dataObject).collect(Collectors.toSet());
+    return objects.keySet().stream()
+        .filter(object -> object.startsWith("full/") || object.startsWith("delta/"))
+        .filter(object -> !known.contains(object))
+        .flatMap(object -> backupOf(object).stream())
+        .filter(name -> objects.containsKey(name.dataObject()))
+        .filter(name -> !objects.containsKey(name.manifestObject()))
+        .toList();
+  }
+
+  /// Whether a run has taken a sequence number after the last backup's.
+  public boolean hasLaterNumber() {
+    return backups.stream().allMatch(name -> name.sequence() < lastSequence);
+  }
+
+  /// Reads a manifest. Empty if it is damaged, which [#damage] then says.
+  public Optional<Manifest> manifest(BackupName name) {
+    if (!manifests.containsKey(name) && !damage.containsKey(name)) {
+      try {
+        Manifest.parse(folder.readText(name.manifestObject()))
+            .ifPresentOrElse(
+                manifest -> accept(name, manifest),
+                () -> found(name, name.manifestObject(), "is truncated or altered"));
+      } catch (DestinationException e) {
+        if (e.kind() != DestinationException.Kind.MISSING) {
+          throw e;
+        }
+        found(name, name.manifestObject(), "is missing");
+      }
+    }
+    return Optional.ofNullable(manifests.get(name));
+  }
+
+  private void accept(BackupName name, Manifest manifest) {
+    if (manifest.format() > Manifest.FORMAT) {
+      throw new ArchiveException(
+          Reason.INVALID_ARGUMENT,
+          "%s has format %d, and this ctl reads up to %d; use a newer ctl"
+              .formatted(folder.uri(name.manifestObject()), manifest.format(), Manifest.FORMAT));
+    }
+    if (manifest.name().equals(name.toString())
+        && manifest.store().clusterID().equals(folder.clusterId())) {
+      manifests.put(name, manifest);
+    } else {
+      found(name, name.manifestObject(), "describes another backup or cluster");
+    }
+  }
+
+  /// Notes that an object of a backup is damaged.
+  public void found(BackupName name, String object, String how) {
+    damage.putIfAbsent(name, folder.uri(object) + " " + how);
+  }
+
+  /// Notes that a backup's data has the wrong size.
+  public void foundSize(BackupName name, long sizeBytes) {
+    found(
+        name,
+        name.dataObject(),
+        "is truncated or altered: it has %d bytes, not %d".formatted(sizeBytes, name.sizeBytes()));
+  }
+
+  /// The damage that this run has seen in a backup.
+  public Optional<String> damage(BackupName name) {
+    return Optional.ofNullable(damage.get(name));
+  }
+
+  /// Whether this run has seen no damage in a backup. A restore tries every such backup.
+  public boolean isIntact(BackupName name) {
+    return !damage.containsKey(name);
+  }
+
+  /// The damage that this run or an earlier verification has seen.
+  public Optional<String> doubt(BackupName name) {
+    return isIntact(name) && noted.contains(name)
+        ? Optional.of("a verification found %s damaged".formatted(folder.uri(name.dataObject())))
+        : damage(name);
+  }
+
+  /// Whether no run has seen damage in a backup. Only such a backup counts, or is continued.
+  public boolean isSound(BackupName name) {
+    return doubt(name).isEmpty();
+  }
+
+  /// Tells later runs of the damage that this one has seen.
+  public void recordDamage() {
+    damage.forEach((name, how) -> {
+      if (!noted.contains(name)) {
+        var _ = folder.createText(name.damageObject(), how + "\n");
+      }
+    });
+  }
+
+  /// Tells later runs that a chain must not be continued.
+  public void recordEnd(long chain, String why) {
+    var _ = folder.createText(ClusterFolder.numbered(ENDED, chain), why + "\n");
+  }
+
+  /// Why a verification has ended a chain.
+  public Optional<String> end(long chain) {
+    String object = ClusterFolder.numbered(ENDED, chain);
+    return objects.containsKey(object)
+        ? Optional.of(folder.readText(object).strip())
+        : Optional.empty();
+  }
+
+  /// Uploads a backup.
+  public Manifest publish(BackupDraft draft) {
+    Manifest manifest = folder.publish(draft, lastSequence);
+    lastSequence = manifest.backup().sequence();
+    manifests.put(manifest.backup(), manifest);
+    backups.add(manifest.backup());
+    backups.sort(BackupName.ORDER);
+    return manifest;
+  }
+
+  /// Forgets a backup whose manifest was deleted.
+  public void forget(BackupName name) {
+    backups.remove(name);
+  }
+
+  /// Finds the newest sound backup that a command with this ID has finished.
+  public Optional<Manifest> finished(String id) {
+    String tag = BackupName.tag(id);
+    return backups.reversed().stream()
+        .filter(name -> !id.isEmpty() && name.idTag().equals(tag) && isSound(name))
+        .flatMap(name -> manifest(name).stream())
+        .filter(manifest -> manifest.labels().id().equals(id))
+        .findFirst();
+  }
+
+  /// Makes `owner` the folder's owner, or fails if it has another.
+  public void claim(String owner, boolean takeOver) {
+    long last = lastClaim();
+    if (last > 0 && owner(last).equals(owner)) {
+      return;
+    }
+    if (last > 0 && !takeOver) {
+      throw inUse(last);
+    }
+    if (!folder.createText(ClusterFolder.numbered(OWNER, last + 1), owner)) {
+      throw inUse(last + 1);
+    }
+  }
+
+  public void requireNoOtherOwner(String owner) {
+    long last = lastClaim();
+    if (last > 0 && !owner(last).equals(owner)) {
+      throw inUse(last);
+    }
+  }
+
+  private long lastClaim() {
+    return objects.keySet().stream()
+        .filter(object -> object.startsWith(OWNER))
+        .mapToLong(Catalog::number)
+        .max()
+        .orElse(0);
+  }
+
+  private String owner(long claim) {
+    return folder.readText(ClusterFolder.numbered(OWNER, claim));
+  }
+
+  private ArchiveException inUse(long claim) {
+    return new ArchiveException(
+        Reason.DESTINATION_IN_USE,
+        ("%s belongs to \"%s\", as %s says; use another destination, or take this one over"
+                + " (--take-over) if that owner is gone")
+            .formatted(
+                folder.uri(), owner(claim), folder.uri(ClusterFolder.numbered(OWNER, claim))));
+  }
+}

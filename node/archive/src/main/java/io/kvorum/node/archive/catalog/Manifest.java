@@ -1,0 +1,110 @@
+package io.kvorum.node.archive.catalog;
+
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
+import io.kvorum.node.backup.etcd.BackupFile;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/// Describes one backup. It is written last and never replaced: a backup counts once it is there.
+///
+/// @param predecessor the backup that a delta continues
+public record Manifest(
+    int format,
+    String name,
+    String kind,
+    String time,
+    long sizeBytes,
+    String sha256,
+    Contents contents,
+    Origin store,
+    Labels labels,
+    @Nullable Predecessor predecessor,
+    @Nullable Proof proof) {
+
+  /// The newest format that this program knows.
+  static final int FORMAT = 1;
+
+  private static final String CHECKSUM = "checksum";
+  private static final Gson JSON =
+      new GsonBuilder().setPrettyPrinting().disableHtmlEscaping().create();
+
+  /// What is in the data object.
+  ///
+  /// @param afterRevision see [BackupName]
+  /// @param stateRevision the revision at which the leases and accounts were read. It is above
+  ///   `revision` for a delta that was cut at the size bound.
+  /// @param stateSha256 the hash of the leases and accounts
+  /// @param lastChanges marks of the last few changes, by which the same history is recognised
+  public record Contents(
+      long afterRevision,
+      long revision,
+      long compactRevision,
+      long stateRevision,
+      String stateSha256,
+      List<String> lastChanges) {
+
+    /// Whether the leases and accounts are those of `revision`.
+    public boolean hasOwnState() {
+      return stateRevision == revision;
+    }
+  }
+
+  /// The store that a backup comes from. Unknown texts are empty, and an unknown level is 0.
+  ///
+  /// @param version the version of etcd's API
+  /// @param members the members' names
+  public record Origin(
+      String clusterID,
+      String version,
+      String kvorumVersion,
+      int featureLevel,
+      List<String> members) {}
+
+  /// Whose backup it is, and which command made it. Both may be empty.
+  public record Labels(String owner, String id) {}
+
+  public record Predecessor(String name, String sha256) {}
+
+  /// A restored store had the same HashKV as the living one.
+  public record Proof(long revision, String time, double restoreSeconds, long hash) {}
+
+  public BackupName backup() {
+    return BackupName.parse(name).orElseThrow();
+  }
+
+  /// The JSON text, with a checksum of its other fields.
+  String toJson() {
+    JsonObject fields = JSON.toJsonTree(this).getAsJsonObject();
+    fields.add(CHECKSUM, checksum(fields));
+    return JSON.toJson(fields) + "\n";
+  }
+
+  /// Parses a manifest. Empty if it is no JSON or its checksum is wrong.
+  static Optional<Manifest> parse(String text) {
+    try {
+      if (JsonParser.parseString(text) instanceof JsonObject fields) {
+        JsonElement stated = fields.remove(CHECKSUM);
+        if (checksum(fields).equals(stated)) {
+          return Optional.of(JSON.fromJson(fields, Manifest.class));
+        }
+      }
+      return Optional.empty();
+    } catch (JsonParseException _) {
+      return Optional.empty();
+    }
+  }
+
+  private static JsonPrimitive checksum(JsonObject fields) {
+    byte[] compact = fields.toString().getBytes(StandardCharsets.UTF_8);
+    return new JsonPrimitive(HexFormat.of().formatHex(BackupFile.sha256().digest(compact)));
+  }
+}

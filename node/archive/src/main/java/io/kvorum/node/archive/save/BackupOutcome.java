@@ -1,0 +1,19 @@
+package io.kvorum.node.archive.save;
+
+import io.kvorum.node.archive.catalog.ArchiveSummary;
+import io.kvorum.node.archive.catalog.Manifest;
+import java.util.List;
+
+/// The result of a backup or verification.
+///
+/// @param backup the backup that holds the store's state
+/// @param uri the address of its data
+/// @param unchanged whether the store had not changed since that backup, so none was made
+/// @param gap why the chain could not be continued, or empty
+public record BackupOutcome(
+    Manifest backup,
+    String uri,
+    boolean unchanged,
+    String gap,
+    ArchiveSummary archive,
+    List<String> warnings) {}

@@ -1,0 +1,20 @@
+package io.kvorum.node.archive.save;
+
+import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.retention.RetentionPolicy;
+
+/// The settings of one backup or verification.
+///
+/// @param takeOver whether the owner replaces another
+/// @param holdBytes the bound of the store's hold, or 0 to leave the hold as it is
+/// @param deltaBytes a delta ends with the revision in which its changes exceed this size
+public record BackupRequest(
+    Manifest.Labels labels,
+    boolean takeOver,
+    long holdBytes,
+    long deltaBytes,
+    RetentionPolicy retention) {
+
+  /// Small enough to upload in seconds, and large enough that a busy day makes few.
+  public static final long DELTA_BYTES = 16 << 20;
+}

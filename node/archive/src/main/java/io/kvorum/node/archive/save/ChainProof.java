@@ -1,0 +1,132 @@
+package io.kvorum.node.archive.save;
+
+import io.kvorum.node.archive.ArchiveException;
+import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.WorkFolder;
+import io.kvorum.node.archive.catalog.BackupDraft;
+import io.kvorum.node.archive.catalog.BackupName;
+import io.kvorum.node.archive.catalog.Catalog;
+import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.destination.DestinationException;
+import io.kvorum.node.archive.retention.Pruner;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/// Restores the newest chain, compares it with the living store, and saves it as a verified backup.
+///
+/// The store is asked for its hash first, right after the chain has caught up. The answer names the
+/// store's compact revision, and the replay compacts there too. So a later compaction cannot
+/// disturb the proof, however long the replay takes.
+record ChainProof(ChainWriter writer, Replayer replayer) {
+
+  /// A compaction that overtakes the chain in the moment before the hash costs one attempt.
+  private static final int MAX_ATTEMPTS = 3;
+
+  ChainWriter.Saved run() {
+    reportNewDamage();
+    var labels = new Manifest.Labels(writer.request().labels().owner(), "");
+    String gap = "";
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      ChainWriter.Saved current = writer.saveChanges(labels, writer.deltaOwner());
+      gap = gap.isEmpty() ? current.gap() : gap;
+      long revision = current.backup().backup().revision();
+      Instant time = writer.now(revision);
+      Optional<LiveStore.KvHash> live = writer.archiver().store().hash(revision);
+      if (live.isPresent()) {
+        var warnings = new ArrayList<String>();
+        Manifest verified = prove(current.backup().backup(), time, live.orElseThrow(), warnings);
+        if (current.made() && current.backup().backup().isFull()) {
+          deleteTwin(current.backup().backup(), warnings);
+        }
+        return new ChainWriter.Saved(verified, true, current.holdFrom(), gap, warnings);
+      }
+    }
+    throw new ArchiveException(
+        Reason.STORE_UNAVAILABLE,
+        "the store compacted the revision to compare %d times in a row; let it keep more history"
+            .formatted(MAX_ATTEMPTS));
+  }
+
+  /// Fails if the listing shows damage that no verification has reported. Catching up would leave
+  /// that chain behind, and the proof would hide that the backups so far do not restore.
+  private void reportNewDamage() {
+    Catalog catalog = writer.catalog();
+    if (ChainHead.of(catalog) instanceof ChainHead.Broken) {
+      BackupName newest = catalog.newest().orElseThrow();
+      if (catalog.end(newest.chain()).isEmpty()) {
+        WorkFolder.remove(replay().retrieve(newest).file());
+      }
+    }
+  }
+
+  private Manifest prove(
+      BackupName newest, Instant time, LiveStore.KvHash live, List<String> warnings) {
+    ChainReplay replay = replay();
+    ChainReplay.Replayed replayed = replay.restore(newest, live.compactRevision());
+    warnings.addAll(replay.warnings());
+    if (replayed.hash().hash() != live.hash()) {
+      throw replay.end(newest, mismatch(newest, replayed.hash(), live));
+    }
+    Path file = replayed.retrieved().file();
+    // The composed file still has all that was compacted, and would grow with each proof.
+    if (!replayed.retrieved().route().deltas().isEmpty()) {
+      WorkFolder.remove(file);
+      replayer.save(replayed.dataDirectory(), file);
+    }
+    WorkFolder.remove(replayed.dataDirectory());
+    Manifest.Contents contents = FullFile.read(file, Optional.empty()).contents();
+    if (contents.revision() != newest.revision()) {
+      throw new ArchiveException(
+          Reason.INTERNAL,
+          "the replay of revision %d ended at %d"
+              .formatted(newest.revision(), contents.revision()));
+    }
+    Instant now = writer.archiver().clock().instant().truncatedTo(ChronoUnit.MILLIS);
+    return writer.publish(
+        new BackupDraft(
+            file,
+            OptionalLong.of(newest.chain()),
+            time,
+            contents,
+            writer.origin(),
+            writer.request().labels(),
+            null,
+            new Manifest.Proof(
+                newest.revision(), now.toString(), replayed.restoreSeconds(), live.hash())));
+  }
+
+  private ArchiveException mismatch(
+      BackupName newest, LiveStore.KvHash replayed, LiveStore.KvHash live) {
+    return new ArchiveException(
+        Reason.HASH_MISMATCH,
+        ("the backups up to %s restore revision %d with hash %d (compacted at %d), but the member"
+                + " has %d (compacted at %d). Compare the members with `ctl endpoint hashkv"
+                + " --cluster`")
+            .formatted(
+                writer.catalog().folder().uri(newest.dataObject()),
+                newest.revision(),
+                replayed.hash(),
+                replayed.compactRevision(),
+                live.hash(),
+                live.compactRevision()));
+  }
+
+  /// Deletes the full backup that this run made only to prove it.
+  private void deleteTwin(BackupName twin, List<String> warnings) {
+    try {
+      var _ = new Pruner(writer.catalog()).delete(twin);
+    } catch (DestinationException e) {
+      warnings.add("the unverified copy was not deleted: " + e.getMessage());
+    }
+  }
+
+  private ChainReplay replay() {
+    Archiver archiver = writer.archiver();
+    return new ChainReplay(writer.catalog(), replayer, archiver.work(), archiver.progress());
+  }
+}

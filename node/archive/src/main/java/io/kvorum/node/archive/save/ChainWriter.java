@@ -1,0 +1,242 @@
+package io.kvorum.node.archive.save;
+
+import io.kvorum.node.archive.ArchiveException;
+import io.kvorum.node.archive.WorkFolder;
+import io.kvorum.node.archive.catalog.BackupDraft;
+import io.kvorum.node.archive.catalog.BackupName;
+import io.kvorum.node.archive.catalog.Catalog;
+import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.destination.DestinationException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/// Adds full backups and deltas to the newest chain, or starts a new one.
+record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
+
+  private static final String FORK =
+      "the store does not continue the archived history: it was restored or formed again with the"
+          + " same cluster ID. A new chain begins";
+
+  /// The end of a step.
+  ///
+  /// @param made whether the step made `backup`
+  /// @param holdFrom the revision from which the next delta will read, or 0 if that is not known
+  record Saved(Manifest backup, boolean made, long holdFrom, String gap, List<String> warnings) {}
+
+  /// The deltas of one run, or why there are none.
+  private sealed interface Extension {
+    record Done(Manifest last, boolean made) implements Extension {}
+
+    record Refused(Lineage.Verdict verdict) implements Extension {}
+  }
+
+  /// Saves what has changed: as deltas if it can, else as a full backup.
+  Saved saveChanges(Manifest.Labels labels, String deltaOwner) {
+    return switch (ChainHead.of(catalog)) {
+      case ChainHead.Empty head -> saveFull(head, labels, "there is no backup to continue yet");
+      case ChainHead.Broken head -> saveFull(head, labels, head.why());
+      case ChainHead.Sound head ->
+          switch (extend(head, new Manifest.Labels(deltaOwner, labels.id()))) {
+            case Extension.Done(Manifest last, boolean made) ->
+                new Saved(
+                    made ? last : head.newest(), made, last.backup().revision() + 1, "", List.of());
+            case Extension.Refused(Lineage.Verdict verdict) ->
+                saveFull(
+                    verdict == Lineage.Verdict.FORKED
+                        ? new ChainHead.Broken(FORK)
+                        : ChainHead.of(catalog),
+                    labels,
+                    gap(verdict, head.newest()));
+          };
+    };
+  }
+
+  private static String gap(Lineage.Verdict verdict, Manifest newest) {
+    return switch (verdict) {
+      case FORKED -> FORK;
+      case UNSUPPORTED -> "the store cannot send its changes, as with etcd";
+      case UNKNOWN, CONTINUES ->
+          ("the store has compacted its history since revision %d; back up more often, or let it"
+                  + " hold more (--hold-bytes)")
+              .formatted(newest.backup().revision());
+    };
+  }
+
+  /// Saves a full backup. If the chain has deltas, they go on across it.
+  Saved saveFull(Manifest.Labels labels) {
+    ChainHead head = ChainHead.of(catalog);
+    Saved full = saveFull(head, labels, head instanceof ChainHead.Broken(String why) ? why : "");
+    if (!(head instanceof ChainHead.Sound before)
+        || before.newest().backup().chain() != full.backup().backup().chain()
+        || before.starts().getFirst().backup().revision() >= full.backup().backup().revision()
+        || (before.lastDelta().isEmpty() && request.holdBytes() == 0)) {
+      return full;
+    }
+    try {
+      Extension across =
+          extend(before.starts().getFirst(), full.backup(), new Manifest.Labels(deltaOwner(), ""));
+      return across instanceof Extension.Done done
+          ? new Saved(full.backup(), true, done.last().backup().revision() + 1, "", List.of())
+          : full;
+    } catch (ArchiveException | DestinationException e) {
+      String warning = "the changes before the full backup are not saved yet: " + e.getMessage();
+      return new Saved(full.backup(), true, 0, "", List.of(warning));
+    }
+  }
+
+  /// The owner of a delta that nobody asked for. One without an owner would keep a schedule from
+  /// ever deleting the backups before it.
+  String deltaOwner() {
+    String own = request.labels().owner();
+    return !own.isEmpty()
+        ? own
+        : catalog.backups().reversed().stream()
+            .filter(name -> !name.ownerTag().equals(BackupName.tag("")))
+            .findFirst()
+            .flatMap(catalog::manifest)
+            .map(manifest -> manifest.labels().owner())
+            .orElse("");
+  }
+
+  private Saved saveFull(ChainHead head, Manifest.Labels labels, String gap) {
+    Path file = archiver.work().newPath("snapshot.db");
+    maybeHoldMeanwhile();
+    archiver.progress().accept("reading a snapshot");
+    archiver.store().saveSnapshot(file);
+    Optional<Manifest> newest =
+        head instanceof ChainHead.Sound sound ? Optional.of(sound.newest()) : Optional.empty();
+    FullFile full = FullFile.read(file, newest);
+    boolean forked = newest.isPresent() && isFork(full, newest.orElseThrow());
+    OptionalLong chain =
+        newest.isEmpty() || forked
+            ? OptionalLong.empty()
+            : OptionalLong.of(newest.orElseThrow().backup().chain());
+    long revision = full.contents().revision();
+    Manifest made =
+        publish(
+            new BackupDraft(
+                file, chain, now(revision), full.contents(), origin(), labels, null, null));
+    return new Saved(made, true, revision + 1, forked ? FORK : gap, List.of());
+  }
+
+  /// Places a first hold, since a compaction during a long upload would leave nothing to continue
+  /// from. It must not look like the hold of an existing backup, which [Lineage] would trust.
+  private void maybeHoldMeanwhile() {
+    LiveStore store = archiver.store();
+    if (request.holdBytes() > 0 && store.heldFrom(catalog.folder().uri()) == 0) {
+      long revision = store.revision();
+      if (catalog.backups().stream().noneMatch(name -> name.revision() == revision)) {
+        try {
+          store.hold(catalog.folder().uri(), revision + 1, request.holdBytes());
+        } catch (ArchiveException _) {
+          // The hold after the backup will fail too, and warns.
+        }
+      }
+    }
+  }
+
+  /// The file may lack compacted changes that the store still holds.
+  private boolean isFork(FullFile full, Manifest newest) {
+    return full.lineage() == Lineage.Verdict.FORKED
+        || (full.lineage() == Lineage.Verdict.UNKNOWN && lineage(newest) == Lineage.Verdict.FORKED);
+  }
+
+  /// The member's time, so that all times of a chain are the cluster's own. etcd does not tell it.
+  Instant now(long revision) {
+    var told = new ArrayList<Instant>();
+    var _ =
+        archiver
+            .store()
+            .changes(
+                revision + 1,
+                1,
+                message -> {
+                  if (message.hasEnd()) {
+                    told.add(Instant.ofEpochMilli(message.getEnd().getUnixMillis()));
+                  }
+                  return true;
+                });
+    return told.isEmpty() ? archiver.clock().instant() : told.getFirst();
+  }
+
+  private Extension extend(ChainHead.Sound head, Manifest.Labels labels) {
+    Extension extension = new Extension.Refused(Lineage.Verdict.UNKNOWN);
+    for (Manifest start : head.starts()) {
+      if (extension.equals(new Extension.Refused(Lineage.Verdict.UNKNOWN))) {
+        extension = extend(start, head.newest(), labels);
+      }
+    }
+    return extension;
+  }
+
+  /// Saves deltas from `start` up to the revision that the store has now.
+  private Extension extend(Manifest start, Manifest newest, Manifest.Labels labels) {
+    Manifest last = start;
+    long goal = Long.MAX_VALUE;
+    while (last.backup().revision() < goal) {
+      Lineage.Verdict verdict = lineage(last, newest);
+      if (verdict != Lineage.Verdict.CONTINUES) {
+        return new Extension.Refused(verdict);
+      }
+      Path file = archiver.work().newPath("delta.gz");
+      DeltaReceiver.Received delta =
+          new DeltaReceiver(last.contents())
+              .receive(archiver.store(), request.deltaBytes(), file)
+              .orElse(null);
+      if (delta == null) {
+        return new Extension.Refused(Lineage.Verdict.UNKNOWN);
+      }
+      if (changesNothing(delta.contents(), newest.contents())) {
+        return new Extension.Done(last, false);
+      }
+      goal = Math.min(goal, delta.contents().stateRevision());
+      boolean isLast = delta.contents().revision() >= goal;
+      last =
+          publish(
+              new BackupDraft(
+                  file,
+                  OptionalLong.of(last.backup().chain()),
+                  delta.time(),
+                  delta.contents(),
+                  origin(),
+                  isLast ? labels : new Manifest.Labels(labels.owner(), ""),
+                  new Manifest.Predecessor(last.name(), last.sha256()),
+                  null));
+    }
+    return new Extension.Done(last, true);
+  }
+
+  /// The store must continue both, since it may have forked between them.
+  private Lineage.Verdict lineage(Manifest last, Manifest newest) {
+    Lineage.Verdict verdict = lineage(last);
+    return verdict == Lineage.Verdict.CONTINUES && newest.backup().isAfter(last.backup())
+        ? lineage(newest)
+        : verdict;
+  }
+
+  private Lineage.Verdict lineage(Manifest backup) {
+    return Lineage.of(archiver.store(), backup.contents(), catalog.folder().uri());
+  }
+
+  private static boolean changesNothing(Manifest.Contents delta, Manifest.Contents newest) {
+    return delta.afterRevision() == delta.revision()
+        && newest.hasOwnState()
+        && delta.stateSha256().equals(newest.stateSha256())
+        && delta.compactRevision() <= Math.max(0, newest.compactRevision());
+  }
+
+  Manifest.Origin origin() {
+    return archiver.store().origin();
+  }
+
+  Manifest publish(BackupDraft draft) {
+    archiver.progress().accept("uploading revision " + draft.contents().revision());
+    Manifest manifest = catalog.publish(draft);
+    WorkFolder.remove(draft.file());
+    return manifest;
+  }
+}

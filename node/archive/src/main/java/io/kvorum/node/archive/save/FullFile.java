@@ -1,0 +1,61 @@
+package io.kvorum.node.archive.save;
+
+import io.kvorum.node.archive.ArchiveException;
+import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.backup.bolt.BoltEntries;
+import io.kvorum.node.backup.bolt.BoltFile;
+import io.kvorum.node.backup.bolt.DamagedBoltException;
+import io.kvorum.node.backup.etcd.BackupContents;
+import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.backup.etcd.DamagedBackupException;
+import io.kvorum.node.backup.etcd.KeyBucket;
+import io.kvorum.node.backup.etcd.LeasesAndAccounts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/// What one pass over a local full backup finds.
+///
+/// @param lineage how the file relates to the backup that it was compared with
+record FullFile(Manifest.Contents contents, Lineage.Verdict lineage) {
+
+  /// Reads a file, and compares it with an earlier backup if there is one.
+  static FullFile read(Path path, Optional<Manifest> earlier) {
+    try (BackupFile file = BackupFile.open(path)) {
+      return read(BoltFile.open(file), earlier.map(manifest -> new Lineage(manifest.contents())));
+    } catch (IOException e) {
+      throw ArchiveException.of(path, e);
+    } catch (DamagedBackupException | DamagedBoltException e) {
+      throw new ArchiveException(
+          Reason.DAMAGED,
+          "the member's snapshot is damaged: %s; check that member's disk, or back up another"
+              .formatted(e.getMessage()),
+          e);
+    }
+  }
+
+  private static FullFile read(BoltFile file, Optional<Lineage> lineage) {
+    var contents = new BackupContents(file);
+    contents.requireKeys();
+    long compactRevision = contents.compaction().scheduled();
+    long revision = Math.max(1, compactRevision);
+    var last = new LastChanges(List.of());
+    boolean comparing = lineage.isPresent();
+    try (BoltEntries rows = file.entries(KeyBucket.NAME)) {
+      while (rows.next()) {
+        revision = Math.max(revision, KeyBucket.revision(rows.key()));
+        last.add(rows.key(), rows.value());
+        comparing = comparing && lineage.orElseThrow().add(rows.key(), rows.value());
+      }
+    }
+    if (lineage.isPresent()) {
+      lineage.orElseThrow().reaches(revision);
+    }
+    String state = LeasesAndAccounts.of(file).sha256();
+    return new FullFile(
+        new Manifest.Contents(revision, revision, compactRevision, revision, state, last.marks()),
+        lineage.map(each -> each.verdict(compactRevision + 1)).orElse(Lineage.Verdict.UNKNOWN));
+  }
+}

@@ -1,0 +1,46 @@
+package io.kvorum.node.archive.save;
+
+import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.proto.archive.ChangesResponse;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/// One member of a running cluster. Each read sees all writes that finished before it. Failures are
+/// thrown as `ArchiveException`.
+public interface LiveStore {
+
+  /// How a request for changes has ended.
+  enum ChangesOutcome {
+    SENT,
+    COMPACTED,
+    /// The store has not reached the revision before the first one.
+    FUTURE,
+    /// The store is etcd.
+    UNSUPPORTED
+  }
+
+  /// The answer to HashKV.
+  ///
+  /// @param hash unsigned
+  record KvHash(long hash, long compactRevision) {}
+
+  Manifest.Origin origin();
+
+  long revision();
+
+  /// Saves a snapshot, and checks the hash at its end.
+  void saveSnapshot(Path file);
+
+  /// Passes the answers of `Archive.Changes` to the receiver for as long as it returns true.
+  ChangesOutcome changes(long firstRevision, long maxBytes, Predicate<ChangesResponse> receiver);
+
+  /// Hashes the history up to a revision. Empty if the revision is compacted.
+  Optional<KvHash> hash(long revision);
+
+  /// The first revision of an archive's hold, or 0 if it has none.
+  long heldFrom(String archive);
+
+  /// Places, moves or releases a hold, as `Archive.Hold` does. It does nothing on etcd.
+  void hold(String archive, long firstRevision, long maxBytes);
+}

@@ -1,0 +1,100 @@
+package io.kvorum.node.archive;
+
+import io.kvorum.node.archive.catalog.BackupName;
+import io.kvorum.node.archive.catalog.Catalog;
+import io.kvorum.node.archive.catalog.ClusterFolder;
+import io.kvorum.node.archive.catalog.ClusterSearch;
+import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.restore.ChainTarget;
+import io.kvorum.node.archive.restore.RestorePoint;
+import io.kvorum.node.archive.restore.Retrieval;
+import io.kvorum.node.archive.retention.RetentionPolicy;
+import io.kvorum.node.archive.save.Archiver;
+import io.kvorum.node.archive.save.BackupOutcome;
+import io.kvorum.node.archive.save.BackupRequest;
+import io.kvorum.node.archive.save.LiveStore;
+import io.kvorum.node.archive.save.Replayer;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+
+/// A modelled store and its archive in memory, with a clock that the test sets.
+final class ArchiveFixture {
+
+  /// So small that a few writes are split into several deltas.
+  private static final long DELTA_BYTES = 150;
+
+  /// A data directory is a backup file here.
+  private static final Replayer REPLAYER =
+      new Replayer() {
+        @Override
+        public void restore(Path backup, Path dataDirectory, long compactRevision) {
+          ModelState.read(backup).compactedAt(compactRevision).write(dataDirectory);
+        }
+
+        @Override
+        public LiveStore.KvHash hash(Path dataDirectory) {
+          ModelState state = ModelState.read(dataDirectory);
+          return new LiveStore.KvHash(state.hash(state.revision()), state.compactRevision());
+        }
+
+        @Override
+        public void save(Path dataDirectory, Path backup) {
+          ModelState.read(dataDirectory).write(backup);
+        }
+      };
+
+  enum Run {
+    FULL,
+    DELTA,
+    VERIFY
+  }
+
+  /// A restored state, the last backup that it was made of, and the warnings.
+  record Restored(ModelState state, BackupName last, List<String> warnings) {}
+
+  Instant now = Instant.parse("2027-01-01T00:00:00Z");
+  final ModelStore store = new ModelStore(() -> now);
+  final MemoryDestination destination = new MemoryDestination(() -> now);
+
+  private final Path folder;
+
+  ArchiveFixture(Path folder) {
+    this.folder = folder;
+  }
+
+  static BackupRequest request(String owner, String id, RetentionPolicy retention) {
+    return new BackupRequest(new Manifest.Labels(owner, id), false, 1, DELTA_BYTES, retention);
+  }
+
+  BackupOutcome run(Run run) {
+    return run(run, request("", "", RetentionPolicy.KEEP_ALL));
+  }
+
+  BackupOutcome run(Run run, BackupRequest request) {
+    try (WorkFolder work = WorkFolder.in(folder)) {
+      var archiver = new Archiver(destination, store, work, () -> now, _ -> {});
+      return switch (run) {
+        case FULL -> archiver.saveFull(request);
+        case DELTA -> archiver.saveChanges(request);
+        case VERIFY -> archiver.verify(request, REPLAYER);
+      };
+    }
+  }
+
+  Restored restore(RestorePoint point, String backup) {
+    try (WorkFolder work = WorkFolder.in(folder)) {
+      var retrieval = new Retrieval(ClusterSearch.find(destination, ""), work, _ -> {});
+      ChainTarget target = retrieval.find(point, backup);
+      Retrieval.Retrieved retrieved = retrieval.retrieve(target);
+      return new Restored(
+          ModelState.read(retrieved.file()),
+          retrieved.route().all().getLast(),
+          retrieval.warnings());
+    }
+  }
+
+  Catalog catalog() {
+    return new ClusterFolder(destination, ModelStore.CLUSTER_ID).list();
+  }
+}

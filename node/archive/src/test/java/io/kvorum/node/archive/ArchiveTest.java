@@ -1,0 +1,241 @@
+package io.kvorum.node.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.ArchiveFixture.Restored;
+import io.kvorum.node.archive.ArchiveFixture.Run;
+import io.kvorum.node.archive.catalog.ArchiveSummary;
+import io.kvorum.node.archive.catalog.BackupName;
+import io.kvorum.node.archive.catalog.ClusterFolder;
+import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.restore.RestorePoint;
+import io.kvorum.node.archive.retention.Pruner;
+import io.kvorum.node.archive.retention.RetentionPolicy;
+import io.kvorum.node.archive.save.BackupOutcome;
+import io.kvorum.node.archive.save.BackupRequest;
+import io.kvorum.node.archive.save.SurvivorCopy;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The rules of an archive that the simulation does not state.
+final class ArchiveTest {
+
+  private static final RetentionPolicy KEEP_ONE = new RetentionPolicy(1, Duration.ZERO, 0, 0, 0, 0);
+
+  @TempDir private Path folder;
+  private ArchiveFixture fixture;
+
+  @BeforeEach
+  void createFixture() {
+    fixture = new ArchiveFixture(folder);
+  }
+
+  @Test
+  void accountsAloneAreAChange_andTheirDamagedDeltaIsNotSkipped() {
+    writeAnd(Run.FULL);
+    assertThat(fixture.run(Run.DELTA).unchanged()).isTrue();
+    fixture.store.users.add("alice");
+    BackupName delta = fixture.run(Run.DELTA).backup().backup();
+    assertThat(newest().state().users()).containsExactly("alice");
+    alter(delta.manifestObject());
+    assertThat(refusal(this::newest, Reason.DAMAGED))
+        .startsWith("memory://c1/" + delta.manifestObject() + " is truncated or altered")
+        .endsWith("restored is 2 (--revision 2)");
+    assertThat(fixture.restore(new RestorePoint.AtRevision(2), "").warnings()).hasSize(1);
+  }
+
+  @Test
+  void newestDeltaThatIsRemoved_isWarnedOf() {
+    writeAnd(Run.FULL);
+    BackupName removed = writeAnd(Run.DELTA);
+    fixture.destination.objects.remove("c1/" + removed.manifestObject());
+    assertThat(newest().warnings()).singleElement().asString().contains(removed.dataObject());
+    fixture.destination.objects.remove("c1/" + removed.dataObject());
+    assertThat(newest().warnings()).singleElement().asString().contains("is newer");
+  }
+
+  @Test
+  void removedDelta_isNamedByItsSuccessor() {
+    writeAnd(Run.FULL);
+    BackupName removed = writeAnd(Run.DELTA);
+    writeAnd(Run.DELTA);
+    fixture.destination.objects.keySet().removeIf(name -> name.contains(removed.toString()));
+    assertThat(refusal(this::newest, Reason.DAMAGED))
+        .contains(removed.dataObject() + " is missing");
+    assertThat(fixture.run(Run.DELTA).gap()).contains(removed.dataObject());
+    assertThat(newest().state().revision()).isEqualTo(4);
+  }
+
+  @Test
+  void afterDamage_theNextBackupStartsANewChain() {
+    writeAnd(Run.FULL);
+    BackupName delta = writeAnd(Run.DELTA);
+    alter(delta.dataObject());
+    assertThat(refusal(() -> fixture.run(Run.VERIFY), Reason.DAMAGED)).contains("its sha256 is");
+    BackupOutcome next = fixture.run(Run.DELTA);
+    assertThat(next.gap()).contains(delta.dataObject());
+    assertThat(next.backup().backup().chain()).isGreaterThan(delta.chain());
+    assertThat(fixture.run(Run.VERIFY).archive().verified()).isPresent();
+  }
+
+  @Test
+  void mismatch_uploadsAndDeletesNoBackup_andEndsTheChain() {
+    List<BackupName> before = List.of(writeAnd(Run.FULL), fixture.run(Run.FULL).backup().backup());
+    fixture.store.isCorrupt = true;
+    refusal(
+        () -> fixture.run(Run.VERIFY, ArchiveFixture.request("", "", KEEP_ONE)),
+        Reason.HASH_MISMATCH);
+    assertThat(fixture.catalog().backups()).isEqualTo(before);
+    assertThat(newest().warnings()).singleElement().asString().contains("failed a verification");
+    assertThat(writeAnd(Run.DELTA).isFull()).isTrue();
+  }
+
+  @Test
+  void forkThatEndsWithTheSameChange_startsANewChain_andTheOldOneStays() {
+    BackupRequest request = ArchiveFixture.request("", "", KEEP_ONE);
+    fixture.store.write(List.of("a"), "old", 0);
+    BackupName old = writeAnd(Run.FULL);
+    fixture.store.forkAt(1);
+    fixture.store.write(List.of("a"), "new", 0);
+    write();
+    assertThat(fixture.run(Run.DELTA, request).gap()).contains("same cluster ID");
+    for (int day = 0; day < 12; day++) {
+      assertThat(fixture.catalog().backups().contains(old)).isEqualTo(day < 10);
+      fixture.now = fixture.now.plus(Duration.ofDays(1));
+      fixture.run(Run.FULL, request);
+    }
+    assertThat(fixture.catalog().backups()).hasSize(1);
+  }
+
+  @Test
+  void hold_movesOnlyAfterTheManifest() {
+    writeAnd(Run.FULL);
+    fixture.destination.atCall =
+        () -> assertThat(fixture.store.heldFrom).as("while the archive is written").isEqualTo(3);
+    writeAnd(Run.DELTA);
+    assertThat(fixture.store.heldFrom).isEqualTo(4);
+  }
+
+  @Test
+  void ownerAndId() {
+    Manifest first = fixture.run(Run.FULL, ArchiveFixture.request("a", "1", KEEP_ONE)).backup();
+    write();
+    assertThat(fixture.run(Run.FULL, ArchiveFixture.request("a", "1", KEEP_ONE)).backup())
+        .isEqualTo(first);
+    BackupRequest other = ArchiveFixture.request("b", "", KEEP_ONE);
+    assertThat(refusal(() -> fixture.run(Run.FULL, other), Reason.DESTINATION_IN_USE))
+        .contains("belongs to \"a\"");
+    fixture.run(Run.FULL, new BackupRequest(other.labels(), true, 0, 1, KEEP_ONE));
+    refusal(() -> new Pruner(fixture.catalog()).deleteAll("a"), Reason.DESTINATION_IN_USE);
+    assertThat(new Pruner(fixture.catalog()).deleteAll("b")).isPositive();
+    assertThat(fixture.catalog().backups()).containsExactly(first.backup());
+    assertThat(new Pruner(fixture.catalog()).deleteAll("")).isOne();
+    assertThat(fixture.destination.objects).isEmpty();
+  }
+
+  @Test
+  void delete_takesOnlyTheDeltasThatNeedTheBackup() {
+    BackupName first = writeAnd(Run.FULL);
+    writeAnd(Run.DELTA);
+    BackupName second = fixture.run(Run.FULL).backup().backup();
+    BackupName last = writeAnd(Run.DELTA);
+    assertThat(new Pruner(fixture.catalog()).deleteWithDeltas(first)).isEqualTo(2);
+    assertThat(fixture.catalog().backups()).containsExactly(second, last);
+  }
+
+  @Test
+  void orphan_isRemovedOnlyAfterADay() {
+    BackupRequest request = ArchiveFixture.request("", "", KEEP_ONE);
+    BackupName orphan = writeAnd(Run.FULL);
+    fixture.destination.objects.remove("c1/" + orphan.manifestObject());
+    fixture.run(Run.FULL, request);
+    assertThat(fixture.catalog().orphans()).containsExactly(orphan);
+    fixture.now = fixture.now.plus(Duration.ofHours(25));
+    fixture.run(Run.FULL, request);
+    assertThat(fixture.destination.objects).as("data, manifest and number").hasSize(3);
+  }
+
+  @Test
+  void longChain_costsNoReadForEachDelta() {
+    writeAnd(Run.VERIFY);
+    for (int i = 0; i < 30; i++) {
+      writeAnd(Run.DELTA);
+    }
+    write();
+    fixture.destination.reads = 0;
+    fixture.run(Run.DELTA, ArchiveFixture.request("", "", KEEP_ONE));
+    assertThat(ArchiveSummary.of(fixture.catalog()).restorable()).hasSize(32);
+    assertThat(fixture.destination.reads).isLessThan(6);
+  }
+
+  @Test
+  void survivorBehindTheArchive_doesNotBecomeItsNewestState() {
+    write();
+    Path file = folder.resolve("survivor.db");
+    fixture.store.saveSnapshot(file);
+    writeAnd(Run.FULL);
+    var cluster = new ClusterFolder(fixture.destination, ModelStore.CLUSTER_ID);
+    Manifest copy = SurvivorCopy.upload(cluster, file, "ab", fixture.now);
+    assertThat(SurvivorCopy.upload(cluster, file, "ab", fixture.now)).isEqualTo(copy);
+    assertThat(newest().state().revision()).isEqualTo(3);
+    assertThat(fixture.restore(new RestorePoint.Newest(), copy.name()).state().revision())
+        .isEqualTo(2);
+  }
+
+  @Test
+  void severalClusters_areListed() {
+    writeAnd(Run.FULL);
+    Map.copyOf(fixture.destination.objects)
+        .forEach((name, bytes) -> fixture.destination.objects.put("d" + name.substring(1), bytes));
+    assertThat(refusal(this::newest, Reason.AMBIGUOUS_CLUSTER))
+        .endsWith(
+            "c1 (newest backup 2027-01-01T00:00:00Z), d1 (newest backup 2027-01-01T00:00:00Z)");
+  }
+
+  @Test
+  void workFolderOfAKilledRun_isRemoved_butNotOneInUse() throws IOException {
+    Files.createFile(folder.resolve("kvorum-work-1.lock"));
+    Path abandoned = Files.createDirectories(folder.resolve("kvorum-work-1/data"));
+    try (WorkFolder running = WorkFolder.in(folder)) {
+      Path file = Files.createFile(running.newPath("file"));
+      WorkFolder.in(folder).close();
+      assertThat(abandoned).doesNotExist();
+      assertThat(file).exists();
+    }
+    assertThat(folder).isEmptyDirectory();
+  }
+
+  private void write() {
+    fixture.store.write(List.of("k"), "v" + fixture.store.revision(), 0);
+  }
+
+  private BackupName writeAnd(Run run) {
+    write();
+    return fixture.run(run).backup().backup();
+  }
+
+  private Restored newest() {
+    return fixture.restore(new RestorePoint.Newest(), "");
+  }
+
+  private void alter(String object) {
+    Objects.requireNonNull(fixture.destination.objects.get("c1/" + object))[40] ^= 1;
+  }
+
+  private static String refusal(ThrowingCallable work, Reason reason) {
+    ArchiveException failure = catchThrowableOfType(ArchiveException.class, work);
+    assertThat(failure).extracting(ArchiveException::reason).isEqualTo(reason);
+    return failure.text();
+  }
+}

@@ -1,0 +1,162 @@
+package io.kvorum.node.archive;
+
+import io.kvorum.node.archive.ModelState.Change;
+import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.save.LiveStore;
+import io.kvorum.node.proto.archive.ChangesEnd;
+import io.kvorum.node.proto.archive.ChangesResponse;
+import io.kvorum.node.proto.archive.ClockNote;
+import io.kvorum.node.proto.etcd.ResponseHeader;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/// A store that follows the Archive service's contract, and forgets nothing that a test may ask.
+final class ModelStore implements LiveStore {
+
+  static final String CLUSTER_ID = "c1";
+
+  final SortedSet<Long> leases = new TreeSet<>();
+  final SortedSet<String> users = new TreeSet<>();
+
+  /// When each revision was written.
+  final NavigableMap<Long, Long> writtenMillis = new TreeMap<>();
+
+  /// Runs before each call.
+  Runnable atCall = () -> {};
+
+  List<Change> history = new ArrayList<>();
+  long compactRevision = -1;
+  long heldFrom;
+  boolean isEtcd;
+  boolean isCorrupt;
+
+  private final InstantSource clock;
+
+  ModelStore(InstantSource clock) {
+    this.clock = clock;
+  }
+
+  ModelState state() {
+    return new ModelState(
+        List.copyOf(history), compactRevision, new TreeSet<>(leases), new TreeSet<>(users));
+  }
+
+  /// Writes keys in one revision. The empty value deletes them.
+  void write(List<String> keys, String value, long lease) {
+    long revision = revision() + 1;
+    for (int i = 0; i < keys.size(); i++) {
+      history.add(new Change(revision, i, keys.get(i), value, lease));
+    }
+    writtenMillis.put(revision, clock.millis());
+  }
+
+  void revoke(long lease) {
+    List<String> keys =
+        state().keysAt(revision()).values().stream()
+            .filter(change -> change.lease() == lease)
+            .map(Change::key)
+            .toList();
+    if (leases.remove(lease) && !keys.isEmpty()) {
+      write(keys, "", 0);
+    }
+  }
+
+  /// Goes back to an earlier revision with the same cluster ID, as a restore does.
+  void forkAt(long revision) {
+    history = new ArrayList<>(state().left(revision, -1));
+    writtenMillis.tailMap(revision, false).clear();
+    state().keysAt(revision).values().forEach(change -> leases.add(change.lease()));
+    leases.remove(0L);
+    compactRevision = Math.min(compactRevision, revision);
+    heldFrom = 0;
+  }
+
+  @Override
+  public Manifest.Origin origin() {
+    return new Manifest.Origin(CLUSTER_ID, "3.6.0", "", 0, List.of("a"));
+  }
+
+  @Override
+  public long revision() {
+    return history.isEmpty() ? 1 : history.getLast().revision();
+  }
+
+  @Override
+  public void saveSnapshot(Path file) {
+    atCall.run();
+    state().write(file);
+  }
+
+  @Override
+  public ChangesOutcome changes(long first, long maxBytes, Predicate<ChangesResponse> receiver) {
+    atCall.run();
+    if (isEtcd) {
+      return ChangesOutcome.UNSUPPORTED;
+    }
+    if (first > revision() + 1) {
+      return ChangesOutcome.FUTURE;
+    }
+    if (!isReadable(first)) {
+      return ChangesOutcome.COMPACTED;
+    }
+    var header = ResponseHeader.newBuilder().setRevision(revision());
+    var messages = new ArrayList<>(List.of(ChangesResponse.newBuilder().setHeader(header).build()));
+    long last = first - 1;
+    long bytes = 0;
+    for (Change change : history) {
+      if (change.revision() >= first
+          && (change.revision() == last || maxBytes == 0 || bytes <= maxBytes)) {
+        last = change.revision();
+        bytes += change.row().getSerializedSize();
+        messages.add(ChangesResponse.newBuilder().addRows(change.row()).build());
+      }
+    }
+    var end = ChangesResponse.newBuilder().addAllRows(state().leasesAndUsers());
+    writtenMillis
+        .subMap(first - 1, true, last, true)
+        .forEach((revision, millis) ->
+            end.addClock(ClockNote.newBuilder().setRevision(revision).setUnixMillis(millis)));
+    end.setEnd(
+        ChangesEnd.newBuilder()
+            .setLastRevision(last)
+            .setCompactRevision(compactRevision)
+            .setUnixMillis(clock.millis()));
+    messages.add(end.build());
+    var _ = messages.stream().allMatch(receiver);
+    return ChangesOutcome.SENT;
+  }
+
+  private boolean isReadable(long first) {
+    return first >= compactRevision || (heldFrom > 0 && heldFrom <= first);
+  }
+
+  @Override
+  public Optional<KvHash> hash(long revision) {
+    atCall.run();
+    return revision < compactRevision
+        ? Optional.empty()
+        : Optional.of(new KvHash(state().hash(revision) + (isCorrupt ? 1 : 0), compactRevision));
+  }
+
+  @Override
+  public long heldFrom(String archive) {
+    return heldFrom;
+  }
+
+  @Override
+  public void hold(String archive, long firstRevision, long maxBytes) {
+    atCall.run();
+    if (!isReadable(firstRevision)) {
+      throw new ArchiveException(ArchiveException.Reason.STORE_REFUSED, "compacted");
+    }
+    heldFrom = isEtcd ? 0 : firstRevision;
+  }
+}
