@@ -1,5 +1,6 @@
 package io.kvorum.node.ctl;
 
+import io.kvorum.node.ctl.backup.BackupCommands;
 import io.kvorum.node.ctl.command.CompletionCommand;
 import io.kvorum.node.ctl.command.Subcommand;
 import io.kvorum.node.ctl.command.Subcommand.Group;
@@ -42,6 +43,7 @@ final class Commands {
           new Group("Endpoints", EndpointCommands.ALL),
           new Group("Maintenance", MaintenanceCommands.ALL),
           new Group("Snapshots", SnapshotCommands.ALL),
+          new Group("Backups", BackupCommands.ALL),
           new Group("Authentication", AuthCommands.ALL),
           new Group("Migration", List.of(MigrateCommand.MIGRATE, MirrorCommand.MAKE_MIRROR)),
           new Group("Load tests", List.of(CheckCommands.PERFORMANCE, CheckCommands.DATA_SCALE)),

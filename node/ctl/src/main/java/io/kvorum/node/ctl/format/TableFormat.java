@@ -20,7 +20,7 @@ record TableFormat(ConsoleOutput output) implements OutputFormat {
     output.text(render(TableRows.of(table)));
   }
 
-  private static String render(TableRows rows) {
+  static String render(TableRows rows) {
     List<String> header =
         rows.header().stream().map(title -> title.toUpperCase(Locale.ROOT)).toList();
     var widths = new int[header.size()];

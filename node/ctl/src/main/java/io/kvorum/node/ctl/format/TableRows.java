@@ -7,11 +7,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// A tabular result as text cells, for the simple and table formats.
-record TableRows(List<String> header, List<List<String>> rows) {
+public record TableRows(List<String> header, List<List<String>> rows) {
 
-  TableRows {
+  public TableRows {
     header = List.copyOf(header);
     rows = List.copyOf(rows);
+  }
+
+  /// The lines that the `table` format prints.
+  public String asTable() {
+    return TableFormat.render(this);
   }
 
   static TableRows of(Printout.Tabular result) {

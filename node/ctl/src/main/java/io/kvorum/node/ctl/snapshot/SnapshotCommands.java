@@ -22,7 +22,8 @@ import java.util.stream.Stream;
 /// `snapshot save`, `status`, `restore`, and `hashkv`. The files are in etcd's format.
 public final class SnapshotCommands {
 
-  private static final List<FlagSpec> RESTORE_FLAGS =
+  /// The flags that `snapshot restore` passes on to the member's program.
+  public static final List<FlagSpec> RESTORE_FLAGS =
       Stream.concat(
               OfflineProcess.MEMBER_FLAGS.stream(),
               Stream.of(

@@ -1,0 +1,125 @@
+package io.kvorum.node.ctl.backup;
+
+import io.kvorum.node.archive.ArchiveException;
+import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.destination.Destination;
+import io.kvorum.node.archive.destination.Destinations;
+import io.kvorum.node.archive.destination.S3Options;
+import io.kvorum.node.archive.retention.RetentionPolicy;
+import io.kvorum.node.archive.save.BackupRequest;
+import io.kvorum.node.ctl.flags.FlagSpec;
+import io.kvorum.node.ctl.flags.FlagValues;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The flags that the archive's commands share, and what they mean.
+record ArchiveFlags(FlagValues values) {
+
+  static final List<FlagSpec> COMMON =
+      List.of(
+          FlagSpec.text("s3-endpoint", "", "the URL of an S3 API other than AWS's"),
+          FlagSpec.text("s3-region", "", "the bucket's region (default AWS_REGION, or us-east-1)"),
+          FlagSpec.toggle("s3-path-style", "put the bucket in the URL's path, as MinIO needs"),
+          FlagSpec.text("s3-cacert", "", "verify the S3 API with these CA certificates (PEM)"),
+          FlagSpec.text("s3-kms-key", "", "encrypt new objects with this KMS key"),
+          FlagSpec.text("result-file", "", "write the result or the error to this file as JSON"));
+
+  static final FlagSpec WORK_DIR =
+      FlagSpec.text("work-dir", "", "where files are kept during the run (default /tmp)");
+
+  static final FlagSpec CLUSTER_ID =
+      FlagSpec.text("cluster-id", "", "the cluster's ID in hex, if the archive has several");
+
+  static final List<FlagSpec> SAVING =
+      List.of(
+          WORK_DIR,
+          FlagSpec.text("owner", "", "claim the cluster's folder; other owners are refused"),
+          FlagSpec.toggle("take-over", "with --owner: replace the folder's owner"),
+          FlagSpec.text("id", "", "if a run with this ID has finished, only report its backup"),
+          FlagSpec.number(
+              "hold-bytes",
+              "let the store keep this much unsaved history (default 0; 1 GiB with --delta)"),
+          FlagSpec.number("keep-last", "keep this many of the newest full backups"),
+          FlagSpec.duration("max-age", "0", "keep the full backups up to this age, such as 168h"),
+          FlagSpec.number("keep-hourly", "keep the newest full backup of this many hours"),
+          FlagSpec.number("keep-daily", "keep the newest full backup of this many days"),
+          FlagSpec.number("keep-weekly", "keep the newest full backup of this many weeks"),
+          FlagSpec.number("keep-monthly", "keep the newest full backup of this many months"));
+
+  Destination open(String uri) {
+    String caFile = optional("s3-cacert");
+    var options =
+        new S3Options(
+            optional("s3-endpoint"),
+            optional("s3-region"),
+            values.on("s3-path-style"),
+            caFile == null ? null : Path.of(caFile),
+            optional("s3-kms-key"));
+    try {
+      return Destinations.open(uri, options);
+    } catch (IllegalArgumentException e) {
+      throw invalid(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private @Nullable String optional(String name) {
+    return values.text(name).isEmpty() ? null : values.text(name);
+  }
+
+  Path workDirectory() {
+    String given = values.text("work-dir");
+    return Path.of(given.isEmpty() ? System.getProperty("java.io.tmpdir") : given);
+  }
+
+  /// A cluster's ID as folders are named, or empty.
+  String clusterId(String flag) {
+    String text = values.text(flag);
+    if (!text.matches("[0-9a-fA-F]{0,16}")) {
+      throw invalid(
+          "--%s must be up to 16 hex digits, as `ctl backup list` shows it, not \"%s\""
+              .formatted(flag, text));
+    }
+    return text.isEmpty() ? "" : Long.toHexString(Long.parseUnsignedLong(text, 16));
+  }
+
+  /// The name of a backup. It may be given as the path of its manifest or its data.
+  String backupName(String flag) {
+    return values.text(flag).replaceAll("^.*/|\\.(json|db|gz)$", "");
+  }
+
+  BackupRequest request(long defaultHoldBytes) {
+    if (values.on("take-over") && values.text("owner").isEmpty()) {
+      throw invalid("--take-over needs --owner");
+    }
+    Duration maxAge = values.duration("max-age");
+    if (maxAge.isNegative()) {
+      throw invalid("--max-age must not be negative");
+    }
+    return new BackupRequest(
+        new Manifest.Labels(values.text("owner"), values.text("id")),
+        values.on("take-over"),
+        values.isSet("hold-bytes") ? count("hold-bytes") : defaultHoldBytes,
+        BackupRequest.DELTA_BYTES,
+        new RetentionPolicy(
+            count("keep-last"),
+            maxAge,
+            count("keep-hourly"),
+            count("keep-daily"),
+            count("keep-weekly"),
+            count("keep-monthly")));
+  }
+
+  long count(String name) {
+    if (values.number(name) < 0) {
+      throw invalid("--%s must not be negative".formatted(name));
+    }
+    return values.number(name);
+  }
+
+  static ArchiveException invalid(String message) {
+    return new ArchiveException(Reason.INVALID_ARGUMENT, message);
+  }
+}

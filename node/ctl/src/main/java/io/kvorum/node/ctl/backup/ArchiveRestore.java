@@ -1,0 +1,127 @@
+package io.kvorum.node.ctl.backup;
+
+import com.google.gson.JsonObject;
+import io.kvorum.node.archive.ArchiveException;
+import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.destination.DestinationException;
+import io.kvorum.node.ctl.command.Subcommand;
+import io.kvorum.node.ctl.flags.FlagSpec;
+import io.kvorum.node.ctl.snapshot.SnapshotCommands;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/// `restore`: gets one file from a [RestoreSource], and has the member's program restore it.
+final class ArchiveRestore {
+
+  private static final List<FlagSpec> PASSED_ON =
+      Stream.of(
+              SnapshotCommands.RESTORE_FLAGS,
+              List.of(
+                  FlagSpec.toggle(
+                      "if-missing",
+                      "succeed if this member is restored already; redo an unfinished restore")))
+          .flatMap(List::stream)
+          .toList();
+
+  static final Subcommand RESTORE =
+      Subcommand.of(
+              "restore SOURCE",
+              "create a new member's data directory from backups",
+              ArchiveRun.action(ArchiveRestore::restore),
+              FlagSpec.number("revision", "restore this revision instead of the newest"),
+              FlagSpec.text("time", "", "restore the last revision up to this time (RFC 3339)"),
+              FlagSpec.text(
+                  "backup", "", "restore this backup; with a revision or time, its chain"),
+              ArchiveFlags.CLUSTER_ID,
+              FlagSpec.toggle("from-data-dir", "SOURCE is the data directory of a stopped member"),
+              FlagSpec.text("expect-cluster-id", "", "with --from-data-dir: refuse other clusters"),
+              FlagSpec.text("save-to", "", "with --from-data-dir: first save it in this archive"),
+              ArchiveFlags.WORK_DIR)
+          .withFlags(PASSED_ON)
+          .withFlags(ArchiveFlags.COMMON)
+          .withDetails(
+              """
+              SOURCE is the URI that `backup` was given, or one file or object that etcd or Kvorum
+              saved. It restores keys, history, leases, users and roles. For several members, run
+              it for each with the same --revision or --backup. A new --initial-cluster-token gives
+              the cluster a new ID.
+                restore s3://backups/demo --data-dir demo.etcd
+                restore /backups --time 2027-03-01T09:30:00Z --data-dir demo.etcd
+                restore old.etcd --from-data-dir --data-dir new.etcd
+
+              If an object is damaged, it fails and names the newest revision that it can restore.
+              """);
+
+  private ArchiveRestore() {}
+
+  private static ArchiveReport restore(ArchiveRun run) {
+    var report = new ArchiveReport();
+    try (RestoreSource source = RestoreSource.of(run)) {
+      JsonObject restored = alreadyRestored(run).orElse(null);
+      if (restored == null) {
+        long beganNanos = System.nanoTime();
+        restored = restoreFile(run, source.fetch(report), source);
+        long millis = Duration.ofNanos(System.nanoTime() - beganNanos).toMillis();
+        report.put("restoreSeconds", millis / 1_000.0);
+      } else {
+        describeAgain(run, source, restored, report);
+      }
+      long revision = sourceRevision(run, restored);
+      report.put("revision", revision);
+      report.put("clusterID", restored.get("clusterID").getAsString());
+      report.put("keys", restored.get("keys").getAsLong());
+      report.put("leases", restored.get("leases").getAsLong());
+      report.say(
+          "Restored revision %d with %s keys and %s leases. The new cluster's ID is %s."
+              .formatted(
+                  revision,
+                  restored.get("keys"),
+                  restored.get("leases"),
+                  restored.get("clusterID").getAsString()));
+      return report;
+    }
+  }
+
+  /// Restores a file that does not exist. That finds a finished restore, wrong flags and a
+  /// directory that is in use, all before a long download.
+  private static Optional<JsonObject> alreadyRestored(ArchiveRun run) {
+    String nothing = run.work().newPath("nothing.db").toString();
+    try {
+      return Optional.of(new MemberProgram(run).call(PASSED_ON, "restore-snapshot", nothing));
+    } catch (ArchiveException e) {
+      if (!e.text().contains(nothing)) {
+        throw e;
+      }
+      return Optional.empty();
+    }
+  }
+
+  private static JsonObject restoreFile(ArchiveRun run, Path file, RestoreSource source) {
+    run.progress("restoring");
+    try {
+      return new MemberProgram(run).call(PASSED_ON, "restore-snapshot", file.toString());
+    } catch (ArchiveException e) {
+      throw e.reason() == Reason.DAMAGED
+          ? new ArchiveException(Reason.DAMAGED, e.text().replace(file.toString(), source.uri()), e)
+          : e;
+    }
+  }
+
+  /// The data directory is what counts, so a source that is gone by now is no failure.
+  private static void describeAgain(
+      ArchiveRun run, RestoreSource source, JsonObject restored, ArchiveReport report) {
+    report.say("The data directory holds this restore already.");
+    try {
+      source.describe(sourceRevision(run, restored), report);
+    } catch (ArchiveException | DestinationException e) {
+      report.warn(List.of("the source cannot be read any more: " + e.getMessage()));
+    }
+  }
+
+  private static long sourceRevision(ArchiveRun run, JsonObject restored) {
+    return restored.get("revision").getAsLong() - run.flags().count("bump-revision");
+  }
+}

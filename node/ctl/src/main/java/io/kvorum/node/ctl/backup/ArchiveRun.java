@@ -1,0 +1,157 @@
+package io.kvorum.node.ctl.backup;
+
+import com.google.gson.JsonObject;
+import io.kvorum.node.archive.ArchiveException;
+import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.WorkFolder;
+import io.kvorum.node.archive.destination.DestinationException;
+import io.kvorum.node.ctl.command.Invocation;
+import io.kvorum.node.ctl.command.Subcommand;
+import io.kvorum.node.ctl.console.ConsoleOutput;
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.ctl.console.ExitStatus;
+import io.kvorum.node.ctl.console.ShutdownSignals;
+import io.kvorum.node.ctl.snapshot.OfflineProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// One run of a command on an archive. It shows progress, owns the work folder, and reports the
+/// result or the failure in the same way for all commands.
+final class ArchiveRun implements AutoCloseable {
+
+  private static final long PROGRESS_SECONDS = 3;
+
+  private final Invocation invocation;
+  private final long beganNanos = System.nanoTime();
+  private final ScheduledExecutorService ticker =
+      Executors.newSingleThreadScheduledExecutor(Thread.ofPlatform().daemon().factory());
+  private volatile String step = "connecting";
+  private volatile @Nullable WorkFolder work;
+
+  /// What a command does.
+  @FunctionalInterface
+  interface Work {
+    ArchiveReport run(ArchiveRun run) throws CtlFailure, IOException;
+  }
+
+  private ArchiveRun(Invocation invocation) {
+    this.invocation = invocation;
+  }
+
+  static Subcommand.Action action(Work work) {
+    return invocation -> {
+      ArchiveReport report;
+      try {
+        report = perform(invocation, work);
+      } catch (ArchiveException e) {
+        var failed = new OfflineProcess.Ending.Failed(e.reason().text(), e.text(), e.mayPass());
+        writeResult(invocation, failed.result());
+        throw CtlFailure.error(e.text());
+      }
+      writeResult(invocation, report.json());
+      for (String warning : report.warnings()) {
+        invocation.printError("Warning: " + warning);
+      }
+      boolean asJson = invocation.settings().writeOut().equals("json");
+      invocation.console().output().text(asJson ? report.json() + "\n" : report.text());
+    };
+  }
+
+  /// Does the work, and gives each failure its reason.
+  private static ArchiveReport perform(Invocation invocation, Work work) {
+    try (var run = new ArchiveRun(invocation)) {
+      if (invocation.arguments().size() != 1) {
+        Subcommand command = invocation.line().command();
+        throw ArchiveFlags.invalid(
+            "%s needs one argument, %s; see --help".formatted(command.path(), command.arguments()));
+      }
+      var _ =
+          run.ticker.scheduleWithFixedDelay(
+              run::showProgress, PROGRESS_SECONDS, PROGRESS_SECONDS, TimeUnit.SECONDS);
+      return work.run(run);
+    } catch (DestinationException e) {
+      throw ArchiveException.of(e);
+    } catch (ArchiveException e) {
+      throw e;
+    } catch (CtlFailure e) {
+      throw ArchiveFlags.invalid(e.text());
+    } catch (IOException | RuntimeException e) {
+      throw new ArchiveException(Reason.INTERNAL, e + " at " + origin(e), e);
+    }
+  }
+
+  private static String origin(Exception e) {
+    return e.getStackTrace().length == 0 ? "an unknown place" : e.getStackTrace()[0].toString();
+  }
+
+  private static void writeResult(Invocation invocation, JsonObject result) throws CtlFailure {
+    String file = invocation.flags().text("result-file");
+    try {
+      if (!file.isEmpty()) {
+        Files.writeString(Path.of(file), ArchiveReport.bounded(result));
+      }
+    } catch (IOException e) {
+      throw CtlFailure.error("cannot write --result-file: %s; it was %s".formatted(e, result));
+    }
+  }
+
+  Invocation invocation() {
+    return invocation;
+  }
+
+  ArchiveFlags flags() {
+    return new ArchiveFlags(invocation.flags());
+  }
+
+  /// The command's only argument.
+  String uri() {
+    return invocation.argument(0);
+  }
+
+  /// Names the present step. It is shown if the run takes long.
+  void progress(String newStep) {
+    step = newStep;
+  }
+
+  private void showProgress() {
+    long seconds = Duration.ofNanos(System.nanoTime() - beganNanos).toSeconds();
+    try {
+      invocation.printError("%d s: %s".formatted(seconds, step));
+      invocation.console().errors().flush();
+    } catch (ConsoleOutput.Closed _) {
+      ticker.shutdown();
+    }
+  }
+
+  /// The work folder, which is created on first use.
+  WorkFolder work() {
+    WorkFolder folder = work;
+    if (folder == null) {
+      folder = WorkFolder.in(flags().workDirectory());
+      work = folder;
+      ShutdownSignals.listen(this::abandon);
+    }
+    return folder;
+  }
+
+  private void abandon() {
+    ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
+    close();
+    ShutdownSignals.endWith(ExitStatus.INTERRUPTED);
+  }
+
+  @Override
+  public void close() {
+    ticker.shutdownNow();
+    WorkFolder folder = work;
+    if (folder != null) {
+      folder.close();
+    }
+  }
+}

@@ -1,0 +1,94 @@
+package io.kvorum.node.ctl.backup;
+
+import com.google.gson.JsonObject;
+import io.kvorum.node.archive.ArchiveException;
+import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.save.LiveStore;
+import io.kvorum.node.archive.save.Replayer;
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.ctl.flags.FlagSpec;
+import io.kvorum.node.ctl.snapshot.OfflineProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+
+/// Runs the member's offline commands for a verification or a restore.
+record MemberProgram(ArchiveRun run) implements Replayer {
+
+  @Override
+  public void restore(Path backup, Path dataDirectory, long compactRevision) {
+    try {
+      var _ =
+          call(
+              List.of(),
+              "restore-snapshot",
+              backup.toString(),
+              "--data-dir=" + dataDirectory,
+              "--compact=" + Math.max(0, compactRevision));
+    } catch (ArchiveException e) {
+      // The backup is compacted further than the store. The hashes will show what that means.
+      if (e.reason() != Reason.OUT_OF_RANGE || compactRevision <= 0) {
+        throw e;
+      }
+      restore(backup, dataDirectory, 0);
+    }
+  }
+
+  @Override
+  public LiveStore.KvHash hash(Path dataDirectory) {
+    JsonObject result =
+        call(List.of(), "inspect", "--data-dir=" + dataDirectory, "--hash", workDirectory());
+    return new LiveStore.KvHash(
+        result.get("hash").getAsLong(),
+        result.has("compactRevision") ? result.get("compactRevision").getAsLong() : -1);
+  }
+
+  @Override
+  public void save(Path dataDirectory, Path backup) {
+    var _ = saveSnapshot(dataDirectory, backup);
+  }
+
+  JsonObject saveSnapshot(Path dataDirectory, Path backup) {
+    run.progress("saving a backup of " + dataDirectory);
+    return call(
+        List.of(),
+        "save-snapshot",
+        backup.toString(),
+        "--data-dir=" + dataDirectory,
+        workDirectory());
+  }
+
+  JsonObject inspect(Path dataDirectory) {
+    return call(List.of(), "inspect", "--data-dir=" + dataDirectory, workDirectory());
+  }
+
+  private String workDirectory() {
+    Path folder = run.work().newPath("member");
+    try {
+      return "--work-dir=" + Files.createDirectory(folder);
+    } catch (IOException e) {
+      throw ArchiveException.of(folder, e);
+    }
+  }
+
+  /// Runs a command with those of `flags` that ctl was given, and returns its result.
+  JsonObject call(List<FlagSpec> flags, String... words) {
+    try {
+      return switch (OfflineProcess.run(run.invocation(), flags, words)) {
+        case OfflineProcess.Ending.Done done -> done.result();
+        case OfflineProcess.Ending.Failed failed ->
+            throw new ArchiveException(
+                Arrays.stream(Reason.values())
+                    .filter(reason -> reason.text().equals(failed.reason()))
+                    .findFirst()
+                    .orElse(Reason.INTERNAL),
+                failed.message(),
+                failed.retry());
+      };
+    } catch (CtlFailure | IOException e) {
+      throw new ArchiveException(Reason.INTERNAL, String.valueOf(e.getMessage()), e);
+    }
+  }
+}

@@ -1,0 +1,217 @@
+package io.kvorum.node.ctl.backup;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.node.archive.ArchiveException;
+import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.save.LiveStore;
+import io.kvorum.node.ctl.client.Client;
+import io.kvorum.node.ctl.client.RpcErrors;
+import io.kvorum.node.ctl.console.ConsoleOutput;
+import io.kvorum.node.ctl.console.CtlFailure;
+import io.kvorum.node.ctl.snapshot.SnapshotDownload;
+import io.kvorum.node.proto.archive.ArchiveGrpc;
+import io.kvorum.node.proto.archive.ChangesRequest;
+import io.kvorum.node.proto.archive.ChangesResponse;
+import io.kvorum.node.proto.archive.HoldRequest;
+import io.kvorum.node.proto.archive.HoldsRequest;
+import io.kvorum.node.proto.etcd.HashKVRequest;
+import io.kvorum.node.proto.etcd.HashKVResponse;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.MaintenanceGrpc;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.ResponseHeader;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/// The member that a backup reads from, over gRPC.
+///
+/// @param timeout of a small call
+record RemoteMember(Client client, Manifest.Origin origin, Duration timeout)
+    implements LiveStore, AutoCloseable {
+
+  /// The limit of a call that reads the whole store. Keepalive pings notice a dead member sooner.
+  private static final Duration LONG_CALL = Duration.ofHours(1);
+
+  private static final int LEVEL_WITH_HOLDS = 5;
+
+  private static final Pattern REFUSAL =
+      Pattern.compile(
+          "permission denied|user name|authentication failed|corrupt cluster|FailedPrecondition"
+              + "|PermissionDenied|Unauthenticated|InvalidArgument");
+
+  /// Reads linearizably, after which the member has every finished write. It also renews the token.
+  @Override
+  public long revision() {
+    var request =
+        RangeRequest.newBuilder().setKey(ByteString.copyFrom(new byte[1])).setCountOnly(true);
+    ResponseHeader header;
+    try {
+      header = client.read(KVGrpc.getRangeMethod(), request.build()).getHeader();
+    } catch (CtlFailure e) {
+      throw failure(client.endpoint().text(), e.text());
+    } catch (ConsoleOutput.Closed e) {
+      throw new ArchiveException(Reason.INTERNAL, "standard error is closed", e);
+    }
+    requireSameCluster(header);
+    return header.getRevision();
+  }
+
+  private void requireSameCluster(ResponseHeader header) {
+    if (!Long.toHexString(header.getClusterId()).equals(origin.clusterID())) {
+      throw failure(client.endpoint().text(), "another cluster answers there now");
+    }
+  }
+
+  @Override
+  public void saveSnapshot(Path file) {
+    var _ = revision();
+    try {
+      SnapshotDownload.save(client, file, LONG_CALL.toNanos());
+    } catch (CtlFailure e) {
+      throw failure(client.endpoint().text(), e.text());
+    } catch (IOException e) {
+      throw ArchiveException.of(file, e);
+    }
+    // A snapshot does not name its cluster.
+    var _ = revision();
+  }
+
+  @Override
+  public ChangesOutcome changes(
+      long firstRevision, long maxBytes, Predicate<ChangesResponse> receiver) {
+    var _ = revision();
+    var request = ChangesRequest.newBuilder().setFirstRevision(firstRevision).setMaxBytes(maxBytes);
+    // Closing the context cancels a stream that the receiver has left.
+    try (Context.CancellableContext context = Context.current().withCancellation()) {
+      context.run(() -> receive(request.build(), receiver));
+      return ChangesOutcome.SENT;
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
+        return ChangesOutcome.UNSUPPORTED;
+      }
+      if (e.getStatus().getCode() == Status.Code.OUT_OF_RANGE) {
+        return isCompacted(e) ? ChangesOutcome.COMPACTED : ChangesOutcome.FUTURE;
+      }
+      throw failure(client, e.getStatus());
+    }
+  }
+
+  private void receive(ChangesRequest request, Predicate<ChangesResponse> receiver) {
+    Iterator<ChangesResponse> messages =
+        ArchiveGrpc.newBlockingStub(client.stream()).withDeadlineAfter(LONG_CALL).changes(request);
+    boolean wanted = true;
+    while (wanted && messages.hasNext()) {
+      wanted = receiver.test(messages.next());
+    }
+  }
+
+  private static boolean isCompacted(StatusRuntimeException e) {
+    return RpcErrors.text(e.getStatus()).equals(RpcErrors.COMPACTED);
+  }
+
+  @Override
+  public Optional<KvHash> hash(long revision) {
+    // etcd 3.4 hashes its compact revision only if it is asked for the newest.
+    boolean isNewest = revision() == revision;
+    return hashKv(revision)
+        .or(() ->
+            isNewest
+                ? hashKv(0).filter(answer -> answer.getHeader().getRevision() == revision)
+                : Optional.empty())
+        .map(answer ->
+            new KvHash(Integer.toUnsignedLong(answer.getHash()), answer.getCompactRevision()));
+  }
+
+  private Optional<HashKVResponse> hashKv(long revision) {
+    try {
+      return Optional.of(
+          MaintenanceGrpc.newBlockingStub(client.stream())
+              .withDeadlineAfter(LONG_CALL)
+              .hashKV(HashKVRequest.newBuilder().setRevision(revision).build()));
+    } catch (StatusRuntimeException e) {
+      if (isCompacted(e)) {
+        return Optional.empty();
+      }
+      throw failure(client, e.getStatus());
+    }
+  }
+
+  @Override
+  public long heldFrom(String archive) {
+    var _ = revision();
+    try {
+      return archiveCall().holds(HoldsRequest.getDefaultInstance()).getHoldsList().stream()
+          .filter(hold -> hold.getArchive().equals(archive))
+          .mapToLong(HoldRequest::getFirstRevision)
+          .findFirst()
+          .orElse(0);
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
+        return 0;
+      }
+      throw failure(client, e.getStatus());
+    }
+  }
+
+  @Override
+  public void hold(String archive, long firstRevision, long maxBytes) {
+    // The member would wait for the level until the request times out.
+    if (origin.featureLevel() > 0 && origin.featureLevel() < LEVEL_WITH_HOLDS) {
+      throw new ArchiveException(
+          Reason.STORE_REFUSED,
+          "the cluster is at feature level %d, and holds need level %d"
+              .formatted(origin.featureLevel(), LEVEL_WITH_HOLDS));
+    }
+    var _ = revision();
+    var request =
+        HoldRequest.newBuilder()
+            .setArchive(archive)
+            .setFirstRevision(firstRevision)
+            .setMaxBytes(maxBytes);
+    try {
+      var _ = archiveCall().hold(request.build());
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+        throw failure(client, e.getStatus());
+      }
+    }
+  }
+
+  private ArchiveGrpc.ArchiveBlockingStub archiveCall() {
+    return ArchiveGrpc.newBlockingStub(client.stream()).withDeadlineAfter(timeout);
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+
+  static ArchiveException failure(Client client, Status status) {
+    boolean unreachable = status.getCode() == Status.Code.UNAVAILABLE;
+    return failure(
+        client.endpoint().text(),
+        unreachable ? RpcErrors.connectionText(status) : RpcErrors.text(status));
+  }
+
+  /// The failure of a call, from the store's own words.
+  static ArchiveException failure(String member, String words) {
+    return REFUSAL.matcher(words).find()
+        ? new ArchiveException(
+            Reason.STORE_REFUSED,
+            "%s refuses: %s; a backup needs a sound member, and the role root (--user, --cert)"
+                .formatted(member, words))
+        : new ArchiveException(
+            Reason.STORE_UNAVAILABLE,
+            "cannot read from %s: %s; check the address, TLS, and that the cluster has a quorum"
+                .formatted(member, words));
+  }
+}

@@ -1,0 +1,266 @@
+package io.kvorum.node.ctl.backup;
+
+import com.google.gson.JsonObject;
+import io.kvorum.node.archive.ArchiveException;
+import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.catalog.BackupName;
+import io.kvorum.node.archive.catalog.Catalog;
+import io.kvorum.node.archive.catalog.ClusterFolder;
+import io.kvorum.node.archive.catalog.ClusterSearch;
+import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.destination.Destination;
+import io.kvorum.node.archive.destination.DestinationException;
+import io.kvorum.node.archive.restore.ChainTarget;
+import io.kvorum.node.archive.restore.RestorePoint;
+import io.kvorum.node.archive.restore.Retrieval;
+import io.kvorum.node.archive.save.SurvivorCopy;
+import io.kvorum.node.ctl.flags.FlagValues;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+
+/// Where a restore gets its file from.
+sealed interface RestoreSource extends AutoCloseable {
+
+  /// The flags that only an archive can follow.
+  List<String> ARCHIVE_FLAGS = List.of("revision", "time", "backup");
+
+  String uri();
+
+  /// Returns a local file in etcd's format, and reports where it comes from.
+  Path fetch(ArchiveReport report);
+
+  /// Reports where a finished restore came from, without fetching it again.
+  void describe(long revision, ArchiveReport report);
+
+  @Override
+  default void close() {}
+
+  /// Tells by the flags and the address what the source is.
+  static RestoreSource of(ArchiveRun run) {
+    String source = run.uri();
+    if (run.flags().values().on("from-data-dir")) {
+      refuse(run, ARCHIVE_FLAGS, "an archive, not a data directory");
+      return new FromDataDirectory(run, local(source));
+    }
+    refuse(run, List.of("expect-cluster-id", "save-to"), "--from-data-dir");
+    if (isInBucket(source) && source.endsWith(".db")) {
+      refuse(run, ARCHIVE_FLAGS, "an archive, not one object");
+      return new FromObject(run);
+    }
+    if (!source.startsWith("s3://") && Files.isRegularFile(local(source))) {
+      refuse(run, ARCHIVE_FLAGS, "an archive, not one file");
+      return new FromFile(local(source));
+    }
+    return new FromArchive(run, point(run.flags()), run.flags().open(source));
+  }
+
+  /// Whether an address could be that of an object.
+  private static boolean isInBucket(String source) {
+    return source.matches("s3://[^/]+/.*[^/]");
+  }
+
+  private static Path local(String source) {
+    return Path.of(source.replaceFirst("^file://", "")).toAbsolutePath();
+  }
+
+  private static void refuse(ArchiveRun run, List<String> flags, String needed) {
+    for (String flag : flags) {
+      if (run.flags().values().isSet(flag)) {
+        throw ArchiveFlags.invalid("--%s needs %s".formatted(flag, needed));
+      }
+    }
+  }
+
+  private static RestorePoint point(ArchiveFlags flags) {
+    FlagValues values = flags.values();
+    if (values.isSet("revision")) {
+      if (values.isSet("time") || values.number("revision") < 1) {
+        throw ArchiveFlags.invalid("--revision must be at least 1, and excludes --time");
+      }
+      return new RestorePoint.AtRevision(values.number("revision"));
+    }
+    try {
+      return values.isSet("time")
+          ? new RestorePoint.AtTime(OffsetDateTime.parse(values.text("time")).toInstant())
+          : new RestorePoint.Newest();
+    } catch (DateTimeParseException _) {
+      throw ArchiveFlags.invalid(
+          "--time must be like 2027-03-01T09:30:00Z or 2027-03-01T10:30:00+01:00, not \"%s\""
+              .formatted(values.text("time")));
+    }
+  }
+
+  /// Full backups and deltas.
+  record FromArchive(ArchiveRun run, RestorePoint point, Destination destination)
+      implements RestoreSource {
+
+    @Override
+    public String uri() {
+      return destination.uri("");
+    }
+
+    @Override
+    public Path fetch(ArchiveReport report) {
+      Catalog catalog;
+      try {
+        catalog = catalog();
+      } catch (ArchiveException e) {
+        return fetchObject(e, report);
+      }
+      var retrieval = new Retrieval(catalog, run.work(), run::progress);
+      ChainTarget target = retrieval.find(point, run.flags().backupName("backup"));
+      Retrieval.Retrieved retrieved = retrieval.retrieve(target);
+      put(report, catalog, retrieved.route().all().getLast(), target.time());
+      report.warn(retrieval.warnings());
+      return retrieved.file();
+    }
+
+    @Override
+    public void describe(long revision, ArchiveReport report) {
+      Catalog catalog = catalog();
+      ChainTarget target =
+          new Retrieval(catalog, run.work(), run::progress)
+              .find(new RestorePoint.AtRevision(revision), run.flags().backupName("backup"));
+      BackupName last =
+          target.plannedRoute().map(route -> route.all().getLast()).orElse(target.upTo());
+      put(report, catalog, last, target.time());
+    }
+
+    /// An object's name need not end in `.db`, so it is tried if there is no archive.
+    private Path fetchObject(ArchiveException noArchive, ArchiveReport report) {
+      if (noArchive.reason() != Reason.NO_BACKUP
+          || !isInBucket(run.uri())
+          || ARCHIVE_FLAGS.stream().anyMatch(run.flags().values()::isSet)
+          || !destination.list("").isEmpty()) {
+        throw noArchive;
+      }
+      try {
+        return new FromObject(run).fetch(report);
+      } catch (ArchiveException e) {
+        throw e.reason() == Reason.NO_BACKUP ? noArchive : e;
+      }
+    }
+
+    private Catalog catalog() {
+      run.progress("listing " + uri());
+      return ClusterSearch.find(destination, run.flags().clusterId("cluster-id"));
+    }
+
+    private static void put(ArchiveReport report, Catalog catalog, BackupName last, Instant time) {
+      report.put("sourceClusterID", catalog.folder().clusterId());
+      report.put("uri", catalog.folder().uri(last.dataObject()));
+      report.put("time", time.toString());
+    }
+
+    @Override
+    public void close() {
+      destination.close();
+    }
+  }
+
+  /// A local file that etcd or Kvorum saved.
+  record FromFile(Path file) implements RestoreSource {
+
+    @Override
+    public String uri() {
+      return "file://" + file;
+    }
+
+    @Override
+    public Path fetch(ArchiveReport report) {
+      report.put("uri", uri());
+      return file;
+    }
+
+    @Override
+    public void describe(long revision, ArchiveReport report) {
+      report.put("uri", uri());
+    }
+  }
+
+  /// Such a file in a bucket.
+  record FromObject(ArchiveRun run) implements RestoreSource {
+
+    @Override
+    public String uri() {
+      return run.uri();
+    }
+
+    @Override
+    public Path fetch(ArchiveReport report) {
+      run.progress("downloading " + uri());
+      Path file = run.work().newPath("object.db");
+      int slash = uri().lastIndexOf('/');
+      try (Destination folder = run.flags().open(uri().substring(0, slash));
+          InputStream in = folder.read(uri().substring(slash + 1))) {
+        Files.copy(in, file);
+      } catch (IOException e) {
+        throw ArchiveException.of(file, e);
+      } catch (DestinationException e) {
+        throw e.kind() == DestinationException.Kind.MISSING
+            ? new ArchiveException(Reason.NO_BACKUP, uri() + " does not exist; check its name", e)
+            : e;
+      }
+      report.put("uri", uri());
+      return file;
+    }
+
+    @Override
+    public void describe(long revision, ArchiveReport report) {
+      report.put("uri", uri());
+    }
+  }
+
+  /// The data directory of a member that does not run.
+  record FromDataDirectory(ArchiveRun run, Path directory) implements RestoreSource {
+
+    @Override
+    public String uri() {
+      return "file://" + directory;
+    }
+
+    @Override
+    public Path fetch(ArchiveReport report) {
+      String expected = run.flags().clusterId("expect-cluster-id");
+      Path file = run.work().newPath("survivor.db");
+      JsonObject saved = new MemberProgram(run).saveSnapshot(directory, file);
+      String clusterId = saved.get("clusterID").getAsString();
+      if (!expected.isEmpty() && !expected.equals(clusterId)) {
+        throw ArchiveFlags.invalid(
+            "%s belongs to cluster %s, not %s; choose a member of that cluster"
+                .formatted(directory, clusterId, expected));
+      }
+      put(report, saved);
+      String saveTo = run.flags().values().text("save-to");
+      if (!saveTo.isEmpty()) {
+        run.progress("uploading to " + saveTo);
+        try (Destination destination = run.flags().open(saveTo)) {
+          var folder = new ClusterFolder(destination, clusterId);
+          Manifest copy =
+              SurvivorCopy.upload(folder, file, saved.get("sha256").getAsString(), Instant.now());
+          String uri = folder.uri(copy.backup().dataObject());
+          report.put("uri", uri);
+          report.say("Saved the member's data at " + uri);
+        }
+      }
+      return file;
+    }
+
+    @Override
+    public void describe(long revision, ArchiveReport report) {
+      put(report, new MemberProgram(run).inspect(directory));
+    }
+
+    private void put(ArchiveReport report, JsonObject member) {
+      report.put("sourceClusterID", member.get("clusterID").getAsString());
+      report.put("uri", uri());
+      report.put("time", member.has("time") ? member.get("time").getAsString() : "");
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/// The commands that back up into an archive and restore from it. `node/archive` does the work.
+@NullMarked
+package io.kvorum.node.ctl.backup;
+
+import org.jspecify.annotations.NullMarked;
