@@ -30,8 +30,12 @@ import java.util.function.Function;
 /// Runs the Job of a StoreBackup, and reports its result.
 ///
 /// It reads the StoreBackup from the API server: a cache could show a finished one as unfinished
-/// after its Job was deleted.
-@ControllerConfiguration(name = "storebackup", fieldManager = StepExecutor.FIELD_MANAGER)
+/// after its Job was deleted. It is also called for one that is being deleted, and manages the
+/// finalizer itself.
+@ControllerConfiguration(
+    name = "storebackup",
+    fieldManager = StepExecutor.FIELD_MANAGER,
+    triggerReconcilerOnAllEvents = true)
 public final class BackupReconciler implements Reconciler<StoreBackup> {
 
   /// How long the Job of a failed backup stays, for its log.
@@ -58,6 +62,9 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
   @Override
   public UpdateControl<StoreBackup> reconcile(StoreBackup cached, Context<StoreBackup> context) {
     UpdateControl<StoreBackup> control = UpdateControl.noUpdate();
+    if (context.isPrimaryResourceDeleted()) {
+      return control;
+    }
     return pass(cached).map(control::rescheduleAfter).orElse(control);
   }
 

@@ -219,7 +219,8 @@ final class BackupRules {
   }
 
   /// The StoreBackup that goes before this one; empty if none does. Backups of one cluster to one
-  /// place run one at a time, oldest first.
+  /// place run one at a time, oldest first. One that is stalled holds up no other: a mistyped
+  /// Secret must not stop a schedule.
   static String ahead(StoreBackup backup, List<StoreBackup> all) {
     return all.stream()
         .filter(other -> !other.getMetadata().getUid().equals(backup.getMetadata().getUid()))
@@ -230,6 +231,7 @@ final class BackupRules {
         .filter(other ->
             status(other).startedAt() != null
                 || BackupObjects.OLDEST_FIRST.compare(other, backup) < 0)
+        .filter(other -> !BackupConditions.holds(status(other).conditions(), "Stalled"))
         .min(BackupObjects.OLDEST_FIRST)
         .map(other -> other.getMetadata().getName())
         .orElse("");

@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.authorization.v1.ResourceAttributes;
 import io.fabric8.kubernetes.api.model.authorization.v1.ResourceAttributesBuilder;
 import io.fabric8.kubernetes.api.model.authorization.v1.SelfSubjectAccessReviewBuilder;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
@@ -65,6 +66,13 @@ public final class StartupChecks {
   public String missingForBackups() {
     try {
       checkWatching(List.of(StoreBackup.class, StoreBackupSchedule.class));
+      for (String namespace : namespaces()) {
+        checkRights(
+            namespace,
+            Stream.of("get", "create", "delete")
+                .map(verb -> right(verb, Job.class).build())
+                .toList());
+      }
       return "";
     } catch (Missing e) {
       return String.valueOf(e.getMessage());
@@ -74,10 +82,13 @@ public final class StartupChecks {
   /// Checks that the types can be watched, and that the status of the first can be written.
   private void checkWatching(List<Class<? extends HasMetadata>> types) throws Missing {
     checkDefinitions(types);
-    for (String namespace :
-        options.namespaces().isEmpty() ? Set.of(EVERYWHERE) : options.namespaces()) {
+    for (String namespace : namespaces()) {
       checkRights(namespace, toWatch(types));
     }
+  }
+
+  private Set<String> namespaces() {
+    return options.namespaces().isEmpty() ? Set.of(EVERYWHERE) : options.namespaces();
   }
 
   private static String trouble(KubernetesClientException e) {

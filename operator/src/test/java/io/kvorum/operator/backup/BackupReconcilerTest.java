@@ -180,6 +180,17 @@ final class BackupReconcilerTest {
     assertThat(world.job().getMetadata().getName()).startsWith("a-");
   }
 
+  @Test
+  void stalledBackup_holdsUpNoOther() {
+    world.policy = new PodPolicy("good", List.of("good"), false);
+    world.cluster("");
+    world.backup("a", BUCKET + ", job: {image: mistyped}");
+    world.backup("b", BUCKET);
+    world.reconcile();
+
+    assertThat(world.job().getMetadata().getName()).startsWith("b-");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"deleted", "forbidden", "overdue"})
   void onDelete_deletesTheData_orGivesUp(String outcome) {
