@@ -11,9 +11,12 @@ import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.Function;
 
 /// Stands in front of s3proxy and gives it the habits of other stores. They can be changed at any
@@ -44,6 +47,7 @@ public final class S3Filter {
   private final S3Backend backend;
   private final Path buckets;
 
+  private final Set<String> locked = new HashSet<>();
   private boolean strict;
   private boolean full;
   private ConditionalWrites conditionalWrites = ConditionalWrites.HONOURED;
@@ -71,6 +75,11 @@ public final class S3Filter {
   /// Refuses all new data, as Ceph does when a quota is used up.
   public synchronized void full(boolean full) {
     this.full = full;
+  }
+
+  /// Reports an Object Lock on `/bucket/key`. As on AWS, a delete still makes the object vanish.
+  public synchronized void lock(String path) {
+    locked.add(path);
   }
 
   /// Fails a share of the calls, from 0 to 1: with an error or a closed connection, before or after
@@ -130,7 +139,7 @@ public final class S3Filter {
       return Fault.NONE;
     }
     faults++;
-    return Fault.values()[random.nextInt(1, Fault.values().length)];
+    return List.of(Fault.values()).get(random.nextInt(1, Fault.values().length));
   }
 
   /// A body that is cut before its first byte is the easiest to mistake for an empty one.
@@ -151,6 +160,9 @@ public final class S3Filter {
       return refused(refusal.get().status(), refusal.get());
     }
     Answer answer = backend.send(call, body);
+    if (locked.contains(call.path())) {
+      answer.headers().add("x-amz-object-lock-retain-until-date", "2999-01-01T00:00:00Z");
+    }
     if (fault != Fault.ERROR_AFTER) {
       return answer;
     }

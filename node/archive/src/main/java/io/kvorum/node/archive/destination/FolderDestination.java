@@ -21,6 +21,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -38,6 +40,10 @@ final class FolderDestination implements Destination {
 
   private static final String UPLOAD = HIDDEN + "upload-";
   private static final int BUFFER_BYTES = 256 << 10;
+
+  /// A backup holds every secret of its store. Pods that share a volume share its group.
+  private static final FileAttribute<?> MODE =
+      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-rw----"));
 
   private final Path root;
 
@@ -81,9 +87,10 @@ final class FolderDestination implements Destination {
   }
 
   private static void write(Path upload, InputStream content) throws IOException {
-    try (var channel = FileChannel.open(upload, CREATE_NEW, WRITE)) {
-      var buffer = ByteBuffer.allocate(BUFFER_BYTES);
-      while (fill(buffer, content)) {
+    try (var channel = FileChannel.open(upload, Set.of(CREATE_NEW, WRITE), MODE)) {
+      var bytes = new byte[BUFFER_BYTES];
+      for (int length = fill(bytes, content); length > 0; length = fill(bytes, content)) {
+        var buffer = ByteBuffer.wrap(bytes, 0, length);
         while (buffer.hasRemaining()) {
           channel.write(buffer);
         }
@@ -92,10 +99,9 @@ final class FolderDestination implements Destination {
     }
   }
 
-  private static boolean fill(ByteBuffer buffer, InputStream content) {
+  private static int fill(byte[] bytes, InputStream content) {
     try {
-      int length = content.readNBytes(buffer.array(), 0, buffer.capacity());
-      return buffer.clear().limit(length).hasRemaining();
+      return content.readNBytes(bytes, 0, bytes.length);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

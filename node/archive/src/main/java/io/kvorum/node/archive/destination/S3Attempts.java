@@ -97,7 +97,8 @@ final class S3Attempts {
           case NEVER -> true;
         };
     if (last || failures >= MAX_ATTEMPTS) {
-      String count = failure.kind() == Kind.UNAVAILABLE && failures > 1 ? count() : "";
+      String count =
+          failure.kind() == Kind.UNAVAILABLE && failures > 1 ? " in " + failures + " attempts" : "";
       throw new DestinationException(
           failure.kind(),
           "cannot %s%s: %s; %s".formatted(task, count, failure.words(), failure.advice()),
@@ -110,9 +111,5 @@ final class S3Attempts {
       Thread.currentThread().interrupt();
       throw new DestinationException(Kind.UNAVAILABLE, "cannot " + task + ": interrupted", e);
     }
-  }
-
-  private String count() {
-    return " in " + failures + " attempts";
   }
 }

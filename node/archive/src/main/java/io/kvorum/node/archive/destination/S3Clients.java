@@ -40,7 +40,9 @@ final class S3Clients {
             .forcePathStyle(options.pathStyle())
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-            .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
+            // The JDK drops the store's words when it refuses an `Expect: 100-continue`.
+            .serviceConfiguration(
+                s3 -> s3.chunkedEncodingEnabled(false).expectContinueEnabled(false))
             // The SDK would repeat a write without looking whether the name is still free.
             .overrideConfiguration(client -> client.retryStrategy(AwsRetryStrategy.doNotRetry()));
     String endpoint = options.endpoint();
@@ -55,7 +57,7 @@ final class S3Clients {
     if (caFile == null) {
       return http;
     }
-    PemFile file = PemFile.read("s3-cacert", caFile.toString(), IllegalArgumentException::new);
+    PemFile file = PemFile.read("--s3-cacert", caFile.toString(), IllegalArgumentException::new);
     Trust trust = Trust.in(file.certificates(), _ -> {});
     return http.tlsTrustManagersProvider(() -> new TrustManager[] {trust});
   }

@@ -4,11 +4,12 @@ import io.kvorum.node.archive.destination.DestinationException.Kind;
 import java.io.InterruptedIOException;
 import java.net.UnknownHostException;
 import java.security.cert.CertificateException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.services.s3.model.S3Exception;
@@ -150,10 +151,10 @@ record S3Failure(Kind kind, Retry retry, String words, String advice) {
     if (message.contains("Unable to load credentials")) {
       return withoutCredentials(message);
     }
-    Throwable root = causes(failure).toList().getLast();
+    Throwable root = causes(failure).getLast();
     String words =
         shortened(Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName()));
-    if (causes(failure).anyMatch(CertificateException.class::isInstance)) {
+    if (causes(failure).stream().anyMatch(CertificateException.class::isInstance)) {
       return denied(
           "the store's certificate is not trusted: " + words,
           "give the CA that signed it, and an endpoint that it names");
@@ -185,8 +186,12 @@ record S3Failure(Kind kind, Retry retry, String words, String advice) {
         "check the ServiceAccount, and that its role trusts it");
   }
 
-  private static Stream<Throwable> causes(Throwable failure) {
-    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause);
+  private static List<Throwable> causes(Throwable failure) {
+    var causes = new ArrayList<Throwable>();
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      causes.add(cause);
+    }
+    return causes;
   }
 
   private static String shortened(String text) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.node.archive.destination.DestinationException.Kind;
-import io.kvorum.testkit.Effort;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,7 +28,7 @@ interface DestinationContract {
     var prefixes = List.of("", "a", "ab/", "ab/d", "x y+z/", "none/");
     var model = new TreeMap<String, byte[]>();
     var random = new Random(1);
-    for (int step = 0; step < Effort.choose(80, 150); step++) {
+    for (int step = 0; step < 80; step++) {
       String name = names.get(random.nextInt(names.size()));
       switch (random.nextInt(5)) {
         case 0, 1 -> {

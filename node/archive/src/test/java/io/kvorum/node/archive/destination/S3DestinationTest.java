@@ -36,6 +36,8 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProviderChain;
+import software.amazon.awssdk.auth.credentials.SystemPropertyCredentialsProvider;
 
 /// The S3 destination against a real server that has the habits of different stores.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -187,6 +189,16 @@ final class S3DestinationTest {
   }
 
   @Test
+  void lockedObject_isNotHiddenByADelete() {
+    assertThat(create("a", new byte[1])).isTrue();
+    server.filter().lock("/backups/" + objects.getFileName() + "/a");
+
+    assertThat(destination.delete("a")).isFalse();
+
+    assertThat(objects.resolve("a")).exists();
+  }
+
+  @Test
   void list_readsEveryPage() {
     List<String> names = IntStream.range(1_000, 2_001).mapToObj(Integer::toString).toList();
     names.forEach(name -> write(objects.resolve(name), ""));
@@ -225,7 +237,8 @@ final class S3DestinationTest {
     assertThat(calls)
         .filteredOn(call -> call.method().equals("PUT"))
         .hasSize(2)
-        .allMatch(call -> call.headers().containsKey("Content-MD5"));
+        .allMatch(call -> call.headers().containsKey("Content-MD5"))
+        .noneMatch(call -> call.headers().containsKey("Expect"));
     assertThat(calls)
         .filteredOn(call -> call.has("uploads") || (call.createsObject() && !call.has("uploadId")))
         .extracting(call -> call.headers().getFirst("x-amz-server-side-encryption-aws-kms-key-id"))
@@ -292,6 +305,15 @@ final class S3DestinationTest {
           .startsWith("UNAVAILABLE")
           .contains("in 3 attempts: no answer within");
     }
+  }
+
+  @Test
+  void missingCredentials_areNamed() {
+    var none = AwsCredentialsProviderChain.of(SystemPropertyCredentialsProvider.create());
+
+    assertThat(listing(new S3Destination(S3Address.parse("s3://b"), options, none, NO_PAUSES)))
+        .startsWith("ACCESS_DENIED")
+        .contains("found no credentials; set AWS_ACCESS_KEY_ID");
   }
 
   @Test
