@@ -57,7 +57,7 @@
                 </goals>
                 <configuration>
                   <includeScope>runtime</includeScope>
-                  <excludeGroupIds>software.amazon.awssdk,software.amazon.eventstream,org.reactivestreams</excludeGroupIds>
+                  <excludeGroupIds>software.amazon.awssdk,software.amazon.eventstream,org.reactivestreams,org.apache.httpcomponents</excludeGroupIds>
                   <excludeArtifactIds>node-archive,node-ctl,slf4j-jdk14</excludeArtifactIds>
                   <prefix>lib</prefix>
                   <fileSeparator>/</fileSeparator>

@@ -13,7 +13,7 @@ import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkClientException;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
 import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
@@ -40,18 +40,16 @@ final class S3Clients {
             .forcePathStyle(options.pathStyle())
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-            // The JDK drops the store's words when it refuses an `Expect: 100-continue`.
-            .serviceConfiguration(
-                s3 -> s3.chunkedEncodingEnabled(false).expectContinueEnabled(false))
+            .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
             // The SDK would repeat a write without looking whether the name is still free.
             .overrideConfiguration(client -> client.retryStrategy(AwsRetryStrategy.doNotRetry()));
     String endpoint = options.endpoint();
     return (endpoint == null ? builder : builder.endpointOverride(url(endpoint))).build();
   }
 
-  private static UrlConnectionHttpClient.Builder http(@Nullable Path caFile) {
-    UrlConnectionHttpClient.Builder http =
-        UrlConnectionHttpClient.builder()
+  private static Apache5HttpClient.Builder http(@Nullable Path caFile) {
+    Apache5HttpClient.Builder http =
+        Apache5HttpClient.builder()
             .connectionTimeout(CONNECT_TIMEOUT)
             .socketTimeout(SILENCE_TIMEOUT);
     if (caFile == null) {

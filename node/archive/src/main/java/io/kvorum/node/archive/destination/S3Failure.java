@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
@@ -154,7 +155,8 @@ record S3Failure(Kind kind, Retry retry, String words, String advice) {
     Throwable root = causes(failure).getLast();
     String words =
         shortened(Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName()));
-    if (causes(failure).stream().anyMatch(CertificateException.class::isInstance)) {
+    if (root instanceof SSLPeerUnverifiedException
+        || causes(failure).stream().anyMatch(CertificateException.class::isInstance)) {
       return denied(
           "the store's certificate is not trusted: " + words,
           "give the CA that signed it, and an endpoint that it names");

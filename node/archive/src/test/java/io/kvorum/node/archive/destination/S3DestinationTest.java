@@ -19,6 +19,8 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -237,8 +239,7 @@ final class S3DestinationTest {
     assertThat(calls)
         .filteredOn(call -> call.method().equals("PUT"))
         .hasSize(2)
-        .allMatch(call -> call.headers().containsKey("Content-MD5"))
-        .noneMatch(call -> call.headers().containsKey("Expect"));
+        .allMatch(call -> call.headers().containsKey("Content-MD5"));
     assertThat(calls)
         .filteredOn(call -> call.has("uploads") || (call.createsObject() && !call.has("uploadId")))
         .extracting(call -> call.headers().getFirst("x-amz-server-side-encryption-aws-kms-key-id"))
@@ -289,7 +290,7 @@ final class S3DestinationTest {
         .contains("SignatureDoesNotMatch", "check AWS_SECRET_ACCESS_KEY");
     assertThat(listing("s3://backups", at("http://" + Loopback.next(9000) + ":9000")))
         .startsWith("UNAVAILABLE")
-        .contains("in 20 attempts: Connection refused");
+        .contains("in 20 attempts", "Connection refused");
   }
 
   @Test
@@ -324,6 +325,37 @@ final class S3DestinationTest {
       assertThat(failure(() -> create("a", new byte[length])).kind()).isEqualTo(Kind.FULL);
     }
     assertThat(destination.list("")).isEmpty();
+  }
+
+  /// MinIO answers after the head of a request, and closes the connection.
+  @Test
+  void refusalBeforeTheBody_keepsTheStoresWords() throws IOException {
+    try (var store = new ServerSocket(0, 10, InetAddress.ofLiteral("127.0.0.1"));
+        var early = open("s3://b", at("http://127.0.0.1:" + store.getLocalPort()))) {
+      Thread.startVirtualThread(() -> refuseEarly(store));
+      var content = new ByteArrayInputStream(new byte[S3Upload.partBytes(1) - 1]);
+
+      assertThat(describe(failure(() -> early.create("a", content))))
+          .startsWith("FULL")
+          .contains("400 XMinioAdminBucketQuotaExceeded");
+    }
+  }
+
+  private static void refuseEarly(ServerSocket store) {
+    while (!store.isClosed()) {
+      try (Socket socket = store.accept()) {
+        boolean put = socket.getInputStream().read() == 'P';
+        var _ = socket.getInputStream().read(new byte[8_192]);
+        String code = put ? "XMinioAdminBucketQuotaExceeded" : "NoSuchKey";
+        String body = "<Error><Code>" + code + "</Code></Error>";
+        String answer =
+            "HTTP/1.1 %d No\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
+                .formatted(put ? 400 : 404, body.length(), body);
+        socket.getOutputStream().write(answer.getBytes(StandardCharsets.UTF_8));
+      } catch (IOException _) {
+        // The client has gone, or the test has ended.
+      }
+    }
   }
 
   /// A case is a method and a status, and then the store's code and message.
