@@ -88,7 +88,9 @@ final class RescueScenario {
       assertThat(minute)
           .as("minutes without a quorum: %s", kubernetes.requests.values())
           .isLessThan(CALM_MINUTES);
-      if (Stall.of(world.desired, world.observe()).filter(stall -> stall.reason().equals("RecoveryBlocked")).isPresent()) {
+      if (Stall.of(world.desired, world.observe())
+          .filter(stall -> stall.reason().equals("RecoveryBlocked"))
+          .isPresent()) {
         kubernetes.requests.clear();
       }
       if (world.unfinishedRequests().isEmpty()) {
