@@ -18,8 +18,7 @@ import java.util.OptionalLong;
 public final class BackupClusters {
 
   /// A cluster, which may not exist, and the Jobs for it.
-  record Found(
-      BackupSource source, boolean exists, OptionalLong revision, BackupCommands commands) {}
+  record Found(BackupSource source, boolean exists, OptionalLong revision, BackupJobs commands) {}
 
   private final KubernetesClient client;
   private final PodPolicy policy;
@@ -43,7 +42,7 @@ public final class BackupClusters {
         source,
         cluster != null && !cluster.isMarkedForDeletion(),
         revisions.highest(source.clusterId(), source.members().stream().map(naming::host).toList()),
-        new BackupCommands(settings.under(policy).onOpenShift(openShift.isDetected()), source));
+        new BackupJobs(settings.under(policy).onOpenShift(openShift.isDetected()), source));
   }
 
   /// Backups can be deleted after their cluster. That Job gets the image of the operator's version.

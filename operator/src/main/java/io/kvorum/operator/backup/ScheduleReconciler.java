@@ -25,9 +25,9 @@ import io.kvorum.operator.jobs.CtlJob;
 import io.kvorum.operator.metrics.BackupMetrics;
 import io.kvorum.operator.pods.ApiRejection;
 import io.kvorum.operator.pods.Labels;
+import io.kvorum.operator.schedule.ArchiveCoverage;
 import io.kvorum.operator.schedule.BackupConditions;
 import io.kvorum.operator.schedule.BackupPhase;
-import io.kvorum.operator.schedule.Coverage;
 import io.kvorum.operator.schedule.Finding;
 import io.kvorum.operator.schedule.ObservedSchedule;
 import io.kvorum.operator.schedule.ScheduleDecision;
@@ -254,7 +254,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
   }
 
   /// The backups that a schedule has made in the destination of `settings`.
-  private static Optional<Coverage> covered(
+  private static Optional<ArchiveCoverage> covered(
       StoreBackupSchedule schedule, ScheduleSettings settings) {
     return ScheduleMemory.of(schedule.getStatus())
         .map(ScheduleMemory::coverage)
@@ -264,7 +264,7 @@ public final class ScheduleReconciler implements Reconciler<StoreBackupSchedule>
   /// Deletes the data if the spec asks for it, once the last run has stopped.
   private Optional<Duration> finish(StoreBackupSchedule deleted) {
     var settings = new ScheduleSettings(deleted);
-    Optional<Coverage> covered = covered(deleted, settings);
+    Optional<ArchiveCoverage> covered = covered(deleted, settings);
     if (deleted.hasFinalizer(BackupObjects.FINALIZER)
         && deletesData(deleted)
         && covered.isPresent()) {

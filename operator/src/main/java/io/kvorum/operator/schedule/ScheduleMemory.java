@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 @JsonIgnoreProperties(ignoreUnknown = true)
 public record ScheduleMemory(
     long generation,
-    Coverage coverage,
+    ArchiveCoverage coverage,
     Map<BackupType, Turn> turns,
     @Nullable Instant fullOwedSince,
     @Nullable Current current) {

@@ -54,7 +54,7 @@ public final class SchedulePlanner {
   private final Instant now;
   private final boolean edited;
   private final Map<BackupType, Turn> turns = new EnumMap<>(BackupType.class);
-  private Coverage coverage;
+  private ArchiveCoverage coverage;
   private @Nullable Instant fullOwedSince;
   private @Nullable Current current;
   private ScheduleDecision.@Nullable Failed failed;
@@ -96,7 +96,7 @@ public final class SchedulePlanner {
     var turn = new Turn(now, null);
     return new ScheduleMemory(
         settings.generation(),
-        Coverage.empty("", settings.location()),
+        ArchiveCoverage.empty("", settings.location()),
         Map.of(BackupType.FULL, turn, BackupType.DELTA, turn, BackupType.VERIFY, turn),
         null,
         null);
@@ -140,7 +140,7 @@ public final class SchedulePlanner {
       if (coverage.newest() != null || (otherCluster && !coverage.clusterId().isEmpty())) {
         oweFull();
       }
-      coverage = Coverage.empty(clusterId, settings.location());
+      coverage = ArchiveCoverage.empty(clusterId, settings.location());
       Stream.of(BackupType.values()).forEach(this::forgetFailure);
     }
   }

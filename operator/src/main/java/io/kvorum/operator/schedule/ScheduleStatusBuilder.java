@@ -17,7 +17,7 @@ public final class ScheduleStatusBuilder {
   private final ScheduleSettings settings;
   private final ObservedSchedule observed;
   private final ScheduleDecision decision;
-  private final Coverage coverage;
+  private final ArchiveCoverage coverage;
   private final BackupConditions conditions;
 
   private ScheduleStatusBuilder(
@@ -164,7 +164,7 @@ public final class ScheduleStatusBuilder {
   }
 
   private void addContinuous() {
-    Coverage.Gap gap = coverage.gap();
+    ArchiveCoverage.Gap gap = coverage.gap();
     Finding broken;
     if (!settings.wantsDeltas()) {
       broken =

@@ -1,10 +1,10 @@
 package io.kvorum.node.archive;
 
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
 import io.kvorum.node.archive.catalog.ClusterFolder;
 import io.kvorum.node.archive.catalog.ClusterSearch;
-import io.kvorum.node.archive.catalog.Manifest;
 import io.kvorum.node.archive.restore.ChainTarget;
 import io.kvorum.node.archive.restore.RestorePoint;
 import io.kvorum.node.archive.restore.Retrieval;
@@ -64,7 +64,8 @@ final class ArchiveFixture {
   }
 
   static BackupRequest request(String owner, String id, RetentionPolicy retention) {
-    return new BackupRequest(new Manifest.Labels(owner, id), false, 1, DELTA_BYTES, retention);
+    return new BackupRequest(
+        new BackupManifest.Labels(owner, id), false, 1, DELTA_BYTES, retention);
   }
 
   BackupOutcome run(Run run) {

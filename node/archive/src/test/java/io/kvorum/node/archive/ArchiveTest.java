@@ -7,9 +7,9 @@ import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.ArchiveFixture.Restored;
 import io.kvorum.node.archive.ArchiveFixture.Run;
 import io.kvorum.node.archive.catalog.ArchiveSummary;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.ClusterFolder;
-import io.kvorum.node.archive.catalog.Manifest;
 import io.kvorum.node.archive.restore.RestorePoint;
 import io.kvorum.node.archive.retention.Pruner;
 import io.kvorum.node.archive.retention.RetentionPolicy;
@@ -129,7 +129,8 @@ final class ArchiveTest {
 
   @Test
   void ownerAndId() {
-    Manifest first = fixture.run(Run.FULL, ArchiveFixture.request("a", "1", KEEP_ONE)).backup();
+    BackupManifest first =
+        fixture.run(Run.FULL, ArchiveFixture.request("a", "1", KEEP_ONE)).backup();
     write();
     assertThat(fixture.run(Run.FULL, ArchiveFixture.request("a", "1", KEEP_ONE)).backup())
         .isEqualTo(first);
@@ -186,7 +187,7 @@ final class ArchiveTest {
     fixture.store.saveSnapshot(file);
     writeAnd(Run.FULL);
     var cluster = new ClusterFolder(fixture.destination, ModelStore.CLUSTER_ID);
-    Manifest copy = SurvivorCopy.upload(cluster, file, "ab", fixture.now);
+    BackupManifest copy = SurvivorCopy.upload(cluster, file, "ab", fixture.now);
     assertThat(SurvivorCopy.upload(cluster, file, "ab", fixture.now)).isEqualTo(copy);
     assertThat(newest().state().revision()).isEqualTo(3);
     assertThat(fixture.restore(new RestorePoint.Newest(), copy.name()).state().revision())

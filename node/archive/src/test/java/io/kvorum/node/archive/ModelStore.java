@@ -1,7 +1,7 @@
 package io.kvorum.node.archive;
 
 import io.kvorum.node.archive.ModelState.Change;
-import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.save.LiveStore;
 import io.kvorum.node.proto.archive.ChangesEnd;
 import io.kvorum.node.proto.archive.ChangesResponse;
@@ -80,8 +80,8 @@ final class ModelStore implements LiveStore {
   }
 
   @Override
-  public Manifest.Origin origin() {
-    return new Manifest.Origin(CLUSTER_ID, "3.6.0", "", 0, List.of("a"));
+  public BackupManifest.Origin origin() {
+    return new BackupManifest.Origin(CLUSTER_ID, "3.6.0", "", 0, List.of("a"));
   }
 
   @Override

@@ -12,11 +12,11 @@ public record BackupDraft(
     Path file,
     OptionalLong chain,
     Instant time,
-    Manifest.Contents contents,
-    Manifest.Origin store,
-    Manifest.Labels labels,
-    Manifest.@Nullable Predecessor predecessor,
-    Manifest.@Nullable Proof proof) {
+    BackupManifest.Contents contents,
+    BackupManifest.Origin store,
+    BackupManifest.Labels labels,
+    BackupManifest.@Nullable Predecessor predecessor,
+    BackupManifest.@Nullable Proof proof) {
 
   /// The last time that fits into a name.
   private static final Instant LAST_TIME = Instant.parse("9999-12-31T00:00:00Z");
@@ -35,9 +35,9 @@ public record BackupDraft(
         BackupName.tag(labels.id()));
   }
 
-  Manifest manifest(BackupName name, String sha256) {
-    return new Manifest(
-        Manifest.FORMAT,
+  BackupManifest manifest(BackupName name, String sha256) {
+    return new BackupManifest(
+        BackupManifest.FORMAT,
         name.toString(),
         name.isFull() ? "Full" : "Delta",
         name.time().toString(),

@@ -36,7 +36,7 @@ public final class Catalog {
   private final ClusterFolder folder;
   private final NavigableMap<String, StoredObject> objects = new TreeMap<>();
   private final List<BackupName> backups = new ArrayList<>();
-  private final Map<BackupName, Manifest> manifests = new HashMap<>();
+  private final Map<BackupName, BackupManifest> manifests = new HashMap<>();
   private final Map<BackupName, String> damage = new HashMap<>();
   private final Set<BackupName> noted = new HashSet<>();
   private long lastSequence;
@@ -98,13 +98,13 @@ public final class Catalog {
     return backups.isEmpty() ? Optional.empty() : Optional.of(backups.getLast());
   }
 
-  public Chain chain(long number) {
-    return new Chain(backups.stream().filter(name -> name.chain() == number).toList());
+  public BackupChain chain(long number) {
+    return new BackupChain(backups.stream().filter(name -> name.chain() == number).toList());
   }
 
   /// The chains, oldest first.
-  public List<Chain> chains() {
-    return Chain.split(backups);
+  public List<BackupChain> chains() {
+    return BackupChain.split(backups);
   }
 
   /// The backups whose data is there without a manifest.
@@ -125,10 +125,10 @@ public final class Catalog {
   }
 
   /// Reads a manifest. Empty if it is damaged, which [#damage] then says.
-  public Optional<Manifest> manifest(BackupName name) {
+  public Optional<BackupManifest> manifest(BackupName name) {
     if (!manifests.containsKey(name) && !damage.containsKey(name)) {
       try {
-        Manifest.parse(folder.readText(name.manifestObject()))
+        BackupManifest.parse(folder.readText(name.manifestObject()))
             .ifPresentOrElse(
                 manifest -> accept(name, manifest),
                 () -> found(name, name.manifestObject(), "is truncated or altered"));
@@ -142,12 +142,13 @@ public final class Catalog {
     return Optional.ofNullable(manifests.get(name));
   }
 
-  private void accept(BackupName name, Manifest manifest) {
-    if (manifest.format() > Manifest.FORMAT) {
+  private void accept(BackupName name, BackupManifest manifest) {
+    if (manifest.format() > BackupManifest.FORMAT) {
       throw new ArchiveException(
           Reason.INVALID_ARGUMENT,
           "%s has format %d, and this ctl reads up to %d; use a newer ctl"
-              .formatted(folder.uri(name.manifestObject()), manifest.format(), Manifest.FORMAT));
+              .formatted(
+                  folder.uri(name.manifestObject()), manifest.format(), BackupManifest.FORMAT));
     }
     if (manifest.name().equals(name.toString())
         && manifest.store().clusterID().equals(folder.clusterId())) {
@@ -215,8 +216,8 @@ public final class Catalog {
   }
 
   /// Uploads a backup.
-  public Manifest publish(BackupDraft draft) {
-    Manifest manifest = folder.publish(draft, lastSequence);
+  public BackupManifest publish(BackupDraft draft) {
+    BackupManifest manifest = folder.publish(draft, lastSequence);
     lastSequence = manifest.backup().sequence();
     manifests.put(manifest.backup(), manifest);
     backups.add(manifest.backup());
@@ -230,7 +231,7 @@ public final class Catalog {
   }
 
   /// Finds the newest sound backup that a command with this ID has finished.
-  public Optional<Manifest> finished(String id) {
+  public Optional<BackupManifest> finished(String id) {
     String tag = BackupName.tag(id);
     return backups.reversed().stream()
         .filter(name -> !id.isEmpty() && name.idTag().equals(tag) && isSound(name))

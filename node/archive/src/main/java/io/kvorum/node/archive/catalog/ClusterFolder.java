@@ -64,13 +64,13 @@ public record ClusterFolder(Destination destination, String clusterId) {
 
   /// Takes the next free sequence number after `lastSequence`, then uploads the data, then the
   /// manifest.
-  Manifest publish(BackupDraft draft, long lastSequence) {
+  BackupManifest publish(BackupDraft draft, long lastSequence) {
     MessageDigest digest = BackupFile.sha256();
     try (var data = new DigestInputStream(Files.newInputStream(draft.file()), digest)) {
       BackupName name = draft.name(takeSequence(lastSequence), Files.size(draft.file()));
       requireCreated(
           destination.create(clusterId + "/" + name.dataObject(), data), name.dataObject());
-      Manifest manifest = draft.manifest(name, HexFormat.of().formatHex(digest.digest()));
+      BackupManifest manifest = draft.manifest(name, HexFormat.of().formatHex(digest.digest()));
       requireCreated(createText(name.manifestObject(), manifest.toJson()), name.manifestObject());
       return manifest;
     } catch (IOException e) {

@@ -1,16 +1,16 @@
 package io.kvorum.node.archive.restore;
 
+import io.kvorum.node.archive.catalog.BackupChain;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
-import io.kvorum.node.archive.catalog.Chain;
-import io.kvorum.node.archive.catalog.Manifest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
 /// Tells a backup that somebody removed from one that was never made or has expired.
-public record ChainGaps(Catalog catalog, Chain chain) {
+public record ChainGaps(Catalog catalog, BackupChain chain) {
 
   /// A result file has room for this many.
   private static final int MAX_RANGES_SHOWN = 5;
@@ -39,12 +39,12 @@ public record ChainGaps(Catalog catalog, Chain chain) {
   }
 
   private Optional<String> missingPredecessor(BackupName delta) {
-    Optional<Manifest> manifest = catalog.manifest(delta);
+    Optional<BackupManifest> manifest = catalog.manifest(delta);
     if (manifest.isEmpty()) {
       return catalog.damage(delta);
     }
     return manifest
-        .map(Manifest::predecessor)
+        .map(BackupManifest::predecessor)
         .flatMap(predecessor -> BackupName.parse(predecessor.name()))
         .map(name ->
             catalog.objects().containsKey(name.dataObject())

@@ -1,7 +1,7 @@
 package io.kvorum.node.archive.restore;
 
+import io.kvorum.node.archive.catalog.BackupChain;
 import io.kvorum.node.archive.catalog.BackupName;
-import io.kvorum.node.archive.catalog.Chain;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -12,19 +12,19 @@ import java.util.function.Predicate;
 /// @param time when the revision is known to have been written, at the latest
 /// @param needsState whether older leases and accounts would be another state than was asked for
 public record ChainTarget(
-    Chain chain, long revision, BackupName upTo, Instant time, boolean needsState) {
+    BackupChain chain, long revision, BackupName upTo, Instant time, boolean needsState) {
 
   /// The state that a backup holds.
-  public static ChainTarget of(Chain chain, BackupName backup) {
+  public static ChainTarget of(BackupChain chain, BackupName backup) {
     return new ChainTarget(chain, backup.revision(), backup, backup.time(), true);
   }
 
   /// The way that would be taken if nothing were damaged.
-  public Optional<Chain.Route> plannedRoute() {
+  public Optional<BackupChain.Route> plannedRoute() {
     return chain.route(revision, upTo, _ -> true);
   }
 
-  Optional<Chain.Route> route(Predicate<BackupName> usable) {
+  Optional<BackupChain.Route> route(Predicate<BackupName> usable) {
     if (usable.test(upTo)) {
       return chain.route(revision, upTo, usable);
     }

@@ -2,10 +2,10 @@ package io.kvorum.node.archive.restore;
 
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.WorkFolder;
+import io.kvorum.node.archive.catalog.BackupChain;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
-import io.kvorum.node.archive.catalog.Chain;
-import io.kvorum.node.archive.catalog.Manifest;
 import io.kvorum.node.archive.destination.DestinationException;
 import io.kvorum.node.backup.etcd.BackupFile;
 import java.io.IOException;
@@ -45,11 +45,11 @@ final class Downloads {
   }
 
   /// Fetches the backups of a route, up to the first that is damaged.
-  boolean fetchAll(Chain.Route route) {
+  boolean fetchAll(BackupChain.Route route) {
     return route.all().stream().allMatch(name -> fetch(name).isPresent());
   }
 
-  private void download(Manifest manifest) {
+  private void download(BackupManifest manifest) {
     BackupName name = manifest.backup();
     progress.accept("downloading " + catalog.folder().uri(name.dataObject()));
     Path file = work.newPath(name.isFull() ? "full.db" : "delta.gz");
@@ -73,7 +73,7 @@ final class Downloads {
     }
   }
 
-  private void check(Manifest manifest, long sizeBytes, String sha256) {
+  private void check(BackupManifest manifest, long sizeBytes, String sha256) {
     BackupName name = manifest.backup();
     if (sizeBytes != name.sizeBytes()) {
       catalog.foundSize(name, sizeBytes);
@@ -87,8 +87,8 @@ final class Downloads {
     }
   }
 
-  private boolean continuesItsPredecessor(Manifest manifest) {
-    Manifest.Predecessor predecessor = manifest.predecessor();
+  private boolean continuesItsPredecessor(BackupManifest manifest) {
+    BackupManifest.Predecessor predecessor = manifest.predecessor();
     return predecessor == null
         || BackupName.parse(predecessor.name())
             .filter(files::containsKey)

@@ -2,9 +2,9 @@ package io.kvorum.node.archive.restore;
 
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.catalog.BackupChain;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
-import io.kvorum.node.archive.catalog.Chain;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -22,12 +22,12 @@ record Refusals(Catalog catalog, Downloads downloads) {
         .orElseGet(() -> uncovered(target.chain(), target.revision()));
   }
 
-  ArchiveException damaged(Chain chain, BackupName backup) {
+  ArchiveException damaged(BackupChain chain, BackupName backup) {
     return damaged(chain, backup.revision(), damage(List.of(backup)));
   }
 
   /// No backups lead to the revision, even if all were intact.
-  ArchiveException uncovered(Chain chain, long revision) {
+  ArchiveException uncovered(BackupChain chain, long revision) {
     var gaps = new ChainGaps(catalog, chain);
     return gaps.removedBefore(revision)
         .map(removed -> damaged(chain, revision, removed))
@@ -46,7 +46,7 @@ record Refusals(Catalog catalog, Downloads downloads) {
         .collect(Collectors.joining("; "));
   }
 
-  private ArchiveException damaged(Chain chain, long revision, String damage) {
+  private ArchiveException damaged(BackupChain chain, long revision, String damage) {
     String other =
         newestIntact(chain, revision)
             .map(name ->
@@ -76,7 +76,7 @@ record Refusals(Catalog catalog, Downloads downloads) {
 
   /// The newest backup up to a revision that restores. Its objects are read to be sure. Each round
   /// that fails has found more damage, so the search ends.
-  private Optional<BackupName> newestIntact(Chain chain, long revision) {
+  private Optional<BackupName> newestIntact(BackupChain chain, long revision) {
     while (true) {
       Optional<BackupName> newest =
           chain.restorable(catalog::isIntact).reversed().stream()

@@ -3,10 +3,10 @@ package io.kvorum.node.archive.restore;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.WorkFolder;
+import io.kvorum.node.archive.catalog.BackupChain;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
-import io.kvorum.node.archive.catalog.Chain;
-import io.kvorum.node.archive.catalog.Manifest;
 import io.kvorum.node.archive.delta.DeltaChanges;
 import io.kvorum.node.archive.delta.DeltaReader;
 import io.kvorum.node.backup.bolt.BoltFile;
@@ -34,7 +34,7 @@ public final class Retrieval {
   private final List<String> warnings = new ArrayList<>();
 
   /// A file in the work folder, and the backups that it was made of.
-  public record Retrieved(Path file, Chain.Route route) {}
+  public record Retrieved(Path file, BackupChain.Route route) {}
 
   /// Prepares to read from a catalog that has a backup.
   public Retrieval(Catalog catalog, WorkFolder work, Consumer<String> progress) {
@@ -96,12 +96,13 @@ public final class Retrieval {
 
   /// Downloads and composes exactly the target, or fails.
   public Retrieved retrieve(ChainTarget target) {
-    Chain.Route route;
+    BackupChain.Route route;
     // Each round that fails has found more damage, so the search ends.
     do {
       route = target.route(catalog::isIntact).orElseThrow(() -> refusals.of(target));
     } while (!downloads.fetchAll(route));
-    String avoided = refusals.damage(target.plannedRoute().map(Chain.Route::all).orElse(List.of()));
+    String avoided =
+        refusals.damage(target.plannedRoute().map(BackupChain.Route::all).orElse(List.of()));
     if (!avoided.isEmpty()) {
       warnings.add(
           "%s; other backups lead to the same revision, with the leases and accounts of %s"
@@ -129,12 +130,12 @@ public final class Retrieval {
     downloads.clear();
   }
 
-  private void compose(Chain.Route route, ChainTarget target, Path file) throws IOException {
+  private void compose(BackupChain.Route route, ChainTarget target, Path file) throws IOException {
     progress.accept(
         "composing revision %d from a full backup and %d deltas"
             .formatted(target.revision(), route.deltas().size()));
     List<Path> deltas = route.deltas().stream().map(this::file).toList();
-    Manifest state = stateOf(route, target);
+    BackupManifest state = stateOf(route, target);
     try (BackupFile full = BackupFile.open(file(route.base()));
         OutputStream out = Files.newOutputStream(file)) {
       BoltFile base = BoltFile.open(full);
@@ -151,7 +152,7 @@ public final class Retrieval {
   }
 
   /// The last backup whose leases and accounts are not from after the target.
-  private Manifest stateOf(Chain.Route route, ChainTarget target) {
+  private BackupManifest stateOf(BackupChain.Route route, ChainTarget target) {
     BackupName upTo = target.upTo();
     return route.all().reversed().stream()
         .filter(name -> !name.isAfter(upTo) || !catalog.isIntact(upTo))

@@ -2,9 +2,9 @@ package io.kvorum.node.archive.restore;
 
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.catalog.BackupChain;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
-import io.kvorum.node.archive.catalog.Chain;
 import io.kvorum.node.archive.delta.DeltaReader;
 import io.kvorum.node.proto.archive.ClockNote;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ record TargetSearch(
   ///
   /// @param backup the backup to restore, or with another point the one whose chain to search
   ChainTarget find(RestorePoint point, Optional<BackupName> backup) {
-    List<Chain> chains =
+    List<BackupChain> chains =
         backup
             .map(name -> List.of(catalog.chain(name.chain())))
             .orElseGet(() -> catalog.chains().reversed());
@@ -40,21 +40,21 @@ record TargetSearch(
     };
   }
 
-  private static Chain first(List<Chain> chains, Predicate<Chain> wanted) {
+  private static BackupChain first(List<BackupChain> chains, Predicate<BackupChain> wanted) {
     return chains.stream().filter(wanted).findFirst().orElse(chains.getFirst());
   }
 
-  private static boolean spans(Chain chain, long revision) {
+  private static boolean spans(BackupChain chain, long revision) {
     BackupName oldest = chain.backups().getFirst();
     return revision <= chain.newest().revision()
         && revision >= Math.min(oldest.revision(), oldest.afterRevision() + 1);
   }
 
-  private static Optional<BackupName> lastAt(Chain chain, Instant time) {
+  private static Optional<BackupName> lastAt(BackupChain chain, Instant time) {
     return chain.last(name -> !name.time().isAfter(time));
   }
 
-  private ChainTarget atRevision(Chain chain, long revision) {
+  private ChainTarget atRevision(BackupChain chain, long revision) {
     BackupName upTo =
         chain
             .last(name -> name.revision() <= revision)
@@ -68,7 +68,7 @@ record TargetSearch(
     return new ChainTarget(chain, revision, upTo, time, false);
   }
 
-  private ChainTarget atTime(Chain chain, Instant time) {
+  private ChainTarget atTime(BackupChain chain, Instant time) {
     BackupName before = lastAt(chain, time).orElseThrow(() -> tooEarly(time));
     if (before.equals(chain.newest()) && before.time().isBefore(time)) {
       warnings.accept("the backups end at %s, before %s".formatted(before.time(), time));
@@ -89,7 +89,7 @@ record TargetSearch(
   }
 
   /// The last clock note up to a time, in the deltas that follow a backup.
-  private ClockNote lastNote(Chain chain, BackupName before, Instant time) {
+  private ClockNote lastNote(BackupChain chain, BackupName before, Instant time) {
     ClockNote last = ClockNote.getDefaultInstance();
     long reached = before.revision();
     for (BackupName delta : chain.backups()) {
@@ -124,7 +124,7 @@ record TargetSearch(
   }
 
   /// Whether a later backup proves that the clock was ahead during a delta.
-  private static boolean wasAhead(Chain chain, BackupName delta) {
+  private static boolean wasAhead(BackupChain chain, BackupName delta) {
     Instant earliest = delta.time().minus(MAX_SKEW);
     return chain.last(name -> name.isAfter(delta) && name.time().isBefore(earliest)).isPresent();
   }

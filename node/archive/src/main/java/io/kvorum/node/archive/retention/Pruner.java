@@ -2,9 +2,9 @@ package io.kvorum.node.archive.retention;
 
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.catalog.BackupChain;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
-import io.kvorum.node.archive.catalog.Chain;
 import io.kvorum.node.archive.destination.StoredObject;
 import java.time.Duration;
 import java.time.Instant;
@@ -47,7 +47,7 @@ public record Pruner(Catalog catalog) {
   ///
   /// @return how many backups it deleted
   public int deleteWithDeltas(BackupName name) {
-    Chain chain = catalog.chain(name.chain());
+    BackupChain chain = catalog.chain(name.chain());
     var doomed = new HashSet<>(chain.restorable(_ -> true));
     chain.restorable(other -> !other.equals(name)).forEach(doomed::remove);
     doomed.add(name);

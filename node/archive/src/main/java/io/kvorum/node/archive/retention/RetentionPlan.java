@@ -1,7 +1,7 @@
 package io.kvorum.node.archive.retention;
 
+import io.kvorum.node.archive.catalog.BackupChain;
 import io.kvorum.node.archive.catalog.BackupName;
-import io.kvorum.node.archive.catalog.Chain;
 import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.LocalDate;
@@ -57,7 +57,7 @@ public record RetentionPlan(
     kept.addAll(locked);
     backups.stream().filter(name -> !isOwn(name)).forEach(kept::add);
     BackupName oldestStart = starts.stream().min(BackupName.ORDER).orElseThrow();
-    for (Chain chain : Chain.split(backups)) {
+    for (BackupChain chain : BackupChain.split(backups)) {
       keepAfterStart(chain, starts, oldestStart, kept);
       chain.addWhatDeltasNeed(kept, sound);
     }
@@ -124,7 +124,7 @@ public record RetentionPlan(
   /// Keeps the deltas after the chain's oldest start. A damaged backup may yet be mended, so it
   /// stays until every start is newer, with the deltas that it would serve.
   private void keepAfterStart(
-      Chain chain, Set<BackupName> starts, BackupName oldestStart, Set<BackupName> kept) {
+      BackupChain chain, Set<BackupName> starts, BackupName oldestStart, Set<BackupName> kept) {
     boolean started = false;
     for (BackupName name : chain.backups()) {
       boolean mendable = !sound.test(name) && name.isAfter(oldestStart);

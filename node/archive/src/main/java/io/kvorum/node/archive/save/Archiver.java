@@ -3,9 +3,9 @@ package io.kvorum.node.archive.save;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.WorkFolder;
 import io.kvorum.node.archive.catalog.ArchiveSummary;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.Catalog;
 import io.kvorum.node.archive.catalog.ClusterFolder;
-import io.kvorum.node.archive.catalog.Manifest;
 import io.kvorum.node.archive.destination.Destination;
 import io.kvorum.node.archive.destination.DestinationException;
 import io.kvorum.node.archive.retention.Pruner;
@@ -48,7 +48,7 @@ public record Archiver(
 
   private BackupOutcome run(
       BackupRequest request,
-      Predicate<Manifest> counts,
+      Predicate<BackupManifest> counts,
       Function<ChainWriter, ChainWriter.Saved> step) {
     var folder = new ClusterFolder(destination, store.origin().clusterID());
     Catalog catalog = folder.list();

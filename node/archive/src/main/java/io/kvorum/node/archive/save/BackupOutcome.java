@@ -1,7 +1,7 @@
 package io.kvorum.node.archive.save;
 
 import io.kvorum.node.archive.catalog.ArchiveSummary;
-import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import java.util.List;
 
 /// The result of a backup or verification.
@@ -11,7 +11,7 @@ import java.util.List;
 /// @param unchanged whether the store had not changed since that backup, so none was made
 /// @param gap why the chain could not be continued, or empty
 public record BackupOutcome(
-    Manifest backup,
+    BackupManifest backup,
     String uri,
     boolean unchanged,
     String gap,

@@ -1,6 +1,6 @@
 package io.kvorum.node.archive.save;
 
-import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.retention.RetentionPolicy;
 
 /// The settings of one backup or verification.
@@ -9,7 +9,7 @@ import io.kvorum.node.archive.retention.RetentionPolicy;
 /// @param holdBytes the bound of the store's hold, or 0 to leave the hold as it is
 /// @param deltaBytes a delta ends with the revision in which its changes exceed this size
 public record BackupRequest(
-    Manifest.Labels labels,
+    BackupManifest.Labels labels,
     boolean takeOver,
     long holdBytes,
     long deltaBytes,

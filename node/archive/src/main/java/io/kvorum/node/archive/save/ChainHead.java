@@ -1,9 +1,9 @@
 package io.kvorum.node.archive.save;
 
+import io.kvorum.node.archive.catalog.BackupChain;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
-import io.kvorum.node.archive.catalog.Chain;
-import io.kvorum.node.archive.catalog.Manifest;
 import io.kvorum.node.archive.restore.ChainGaps;
 import io.kvorum.node.archive.restore.ChainTarget;
 import java.util.List;
@@ -20,11 +20,11 @@ sealed interface ChainHead {
   /// The chain can be continued.
   ///
   /// @param lastDelta its newest delta that can be restored, which may be older than `newest`
-  record Sound(Manifest newest, Optional<Manifest> lastDelta) implements ChainHead {
+  record Sound(BackupManifest newest, Optional<BackupManifest> lastDelta) implements ChainHead {
 
     /// Where the next delta may start, best first. After a full backup the deltas go on from the
     /// last delta, so that the revisions between the two stay restorable.
-    List<Manifest> starts() {
+    List<BackupManifest> starts() {
       return lastDelta
           .filter(delta -> !delta.equals(newest))
           .map(delta -> List.of(delta, newest))
@@ -38,7 +38,7 @@ sealed interface ChainHead {
     if (newest == null || newest.chain() == BackupName.NO_CHAIN) {
       return new Empty();
     }
-    Chain chain = catalog.chain(newest.chain());
+    BackupChain chain = catalog.chain(newest.chain());
     Optional<String> why =
         catalog
             .end(chain.number())
@@ -55,8 +55,8 @@ sealed interface ChainHead {
             .flatMap(catalog::manifest));
   }
 
-  private static Optional<String> damage(Catalog catalog, Chain chain) {
-    Chain.Route route = ChainTarget.of(chain, chain.newest()).plannedRoute().orElse(null);
+  private static Optional<String> damage(Catalog catalog, BackupChain chain) {
+    BackupChain.Route route = ChainTarget.of(chain, chain.newest()).plannedRoute().orElse(null);
     if (route == null) {
       return new ChainGaps(catalog, chain)
           .removedBefore(chain.newest().revision())

@@ -4,9 +4,9 @@ import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.WorkFolder;
 import io.kvorum.node.archive.catalog.BackupDraft;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
-import io.kvorum.node.archive.catalog.Manifest;
 import io.kvorum.node.archive.destination.DestinationException;
 import io.kvorum.node.archive.retention.Pruner;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ record ChainProof(ChainWriter writer, Replayer replayer) {
 
   ChainWriter.Saved run() {
     reportNewDamage();
-    var labels = new Manifest.Labels(writer.request().labels().owner(), "");
+    var labels = new BackupManifest.Labels(writer.request().labels().owner(), "");
     String gap = "";
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       ChainWriter.Saved current = writer.saveChanges(labels, writer.deltaOwner());
@@ -39,7 +39,8 @@ record ChainProof(ChainWriter writer, Replayer replayer) {
       Optional<LiveStore.KvHash> live = writer.archiver().store().hash(revision);
       if (live.isPresent()) {
         var warnings = new ArrayList<String>();
-        Manifest verified = prove(current.backup().backup(), time, live.orElseThrow(), warnings);
+        BackupManifest verified =
+            prove(current.backup().backup(), time, live.orElseThrow(), warnings);
         if (current.made() && current.backup().backup().isFull()) {
           deleteTwin(current.backup().backup(), warnings);
         }
@@ -64,7 +65,7 @@ record ChainProof(ChainWriter writer, Replayer replayer) {
     }
   }
 
-  private Manifest prove(
+  private BackupManifest prove(
       BackupName newest, Instant time, LiveStore.KvHash live, List<String> warnings) {
     ChainReplay replay = replay();
     ChainReplay.Replayed replayed = replay.restore(newest, live.compactRevision());
@@ -79,7 +80,7 @@ record ChainProof(ChainWriter writer, Replayer replayer) {
       replayer.save(replayed.dataDirectory(), file);
     }
     WorkFolder.remove(replayed.dataDirectory());
-    Manifest.Contents contents = FullFile.read(file, Optional.empty()).contents();
+    BackupManifest.Contents contents = FullFile.read(file, Optional.empty()).contents();
     if (contents.revision() != newest.revision()) {
       throw new ArchiveException(
           Reason.INTERNAL,
@@ -96,7 +97,7 @@ record ChainProof(ChainWriter writer, Replayer replayer) {
             writer.origin(),
             writer.request().labels(),
             null,
-            new Manifest.Proof(
+            new BackupManifest.Proof(
                 newest.revision(), now.toString(), replayed.restoreSeconds(), live.hash())));
   }
 

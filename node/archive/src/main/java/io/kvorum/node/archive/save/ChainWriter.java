@@ -3,9 +3,9 @@ package io.kvorum.node.archive.save;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.WorkFolder;
 import io.kvorum.node.archive.catalog.BackupDraft;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
-import io.kvorum.node.archive.catalog.Manifest;
 import io.kvorum.node.archive.destination.DestinationException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -25,23 +25,24 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
   ///
   /// @param made whether the step made `backup`
   /// @param holdFrom the revision from which the next delta will read, or 0 if that is not known
-  record Saved(Manifest backup, boolean made, long holdFrom, String gap, List<String> warnings) {}
+  record Saved(
+      BackupManifest backup, boolean made, long holdFrom, String gap, List<String> warnings) {}
 
   /// The deltas of one run, or why there are none.
   private sealed interface Extension {
-    record Done(Manifest last, boolean made) implements Extension {}
+    record Done(BackupManifest last, boolean made) implements Extension {}
 
     record Refused(Lineage.Verdict verdict) implements Extension {}
   }
 
   /// Saves what has changed: as deltas if it can, else as a full backup.
-  Saved saveChanges(Manifest.Labels labels, String deltaOwner) {
+  Saved saveChanges(BackupManifest.Labels labels, String deltaOwner) {
     return switch (ChainHead.of(catalog)) {
       case ChainHead.Empty head -> saveFull(head, labels, "there is no backup to continue yet");
       case ChainHead.Broken head -> saveFull(head, labels, head.why());
       case ChainHead.Sound head ->
-          switch (extend(head, new Manifest.Labels(deltaOwner, labels.id()))) {
-            case Extension.Done(Manifest last, boolean made) ->
+          switch (extend(head, new BackupManifest.Labels(deltaOwner, labels.id()))) {
+            case Extension.Done(BackupManifest last, boolean made) ->
                 new Saved(
                     made ? last : head.newest(), made, last.backup().revision() + 1, "", List.of());
             case Extension.Refused(Lineage.Verdict verdict) ->
@@ -55,7 +56,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
     };
   }
 
-  private static String gap(Lineage.Verdict verdict, Manifest newest) {
+  private static String gap(Lineage.Verdict verdict, BackupManifest newest) {
     return switch (verdict) {
       case FORKED -> FORK;
       case UNSUPPORTED -> "the store cannot send its changes, as with etcd";
@@ -67,7 +68,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
   }
 
   /// Saves a full backup. If the chain has deltas, they go on across it.
-  Saved saveFull(Manifest.Labels labels) {
+  Saved saveFull(BackupManifest.Labels labels) {
     ChainHead head = ChainHead.of(catalog);
     Saved full = saveFull(head, labels, head instanceof ChainHead.Broken(String why) ? why : "");
     if (!(head instanceof ChainHead.Sound before)
@@ -78,7 +79,10 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
     }
     try {
       Extension across =
-          extend(before.starts().getFirst(), full.backup(), new Manifest.Labels(deltaOwner(), ""));
+          extend(
+              before.starts().getFirst(),
+              full.backup(),
+              new BackupManifest.Labels(deltaOwner(), ""));
       return across instanceof Extension.Done done
           ? new Saved(full.backup(), true, done.last().backup().revision() + 1, "", List.of())
           : full;
@@ -102,12 +106,12 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
             .orElse("");
   }
 
-  private Saved saveFull(ChainHead head, Manifest.Labels labels, String gap) {
+  private Saved saveFull(ChainHead head, BackupManifest.Labels labels, String gap) {
     Path file = archiver.work().newPath("snapshot.db");
     maybeHoldMeanwhile();
     archiver.progress().accept("reading a snapshot");
     archiver.store().saveSnapshot(file);
-    Optional<Manifest> newest =
+    Optional<BackupManifest> newest =
         head instanceof ChainHead.Sound sound ? Optional.of(sound.newest()) : Optional.empty();
     FullFile full = FullFile.read(file, newest);
     boolean forked = newest.isPresent() && isFork(full, newest.orElseThrow());
@@ -116,7 +120,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
             ? OptionalLong.empty()
             : OptionalLong.of(newest.orElseThrow().backup().chain());
     long revision = full.contents().revision();
-    Manifest made =
+    BackupManifest made =
         publish(
             new BackupDraft(
                 file, chain, now(revision), full.contents(), origin(), labels, null, null));
@@ -140,7 +144,7 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
   }
 
   /// The file may lack compacted changes that the store still holds.
-  private boolean isFork(FullFile full, Manifest newest) {
+  private boolean isFork(FullFile full, BackupManifest newest) {
     return full.lineage() == Lineage.Verdict.FORKED
         || (full.lineage() == Lineage.Verdict.UNKNOWN && lineage(newest) == Lineage.Verdict.FORKED);
   }
@@ -163,9 +167,9 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
     return told.isEmpty() ? archiver.clock().instant() : told.getFirst();
   }
 
-  private Extension extend(ChainHead.Sound head, Manifest.Labels labels) {
+  private Extension extend(ChainHead.Sound head, BackupManifest.Labels labels) {
     Extension extension = new Extension.Refused(Lineage.Verdict.UNKNOWN);
-    for (Manifest start : head.starts()) {
+    for (BackupManifest start : head.starts()) {
       if (extension.equals(new Extension.Refused(Lineage.Verdict.UNKNOWN))) {
         extension = extend(start, head.newest(), labels);
       }
@@ -174,8 +178,9 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
   }
 
   /// Saves deltas from `start` up to the revision that the store has now.
-  private Extension extend(Manifest start, Manifest newest, Manifest.Labels labels) {
-    Manifest last = start;
+  private Extension extend(
+      BackupManifest start, BackupManifest newest, BackupManifest.Labels labels) {
+    BackupManifest last = start;
     long goal = Long.MAX_VALUE;
     while (last.backup().revision() < goal) {
       Lineage.Verdict verdict = lineage(last, newest);
@@ -203,39 +208,40 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
                   delta.time(),
                   delta.contents(),
                   origin(),
-                  isLast ? labels : new Manifest.Labels(labels.owner(), ""),
-                  new Manifest.Predecessor(last.name(), last.sha256()),
+                  isLast ? labels : new BackupManifest.Labels(labels.owner(), ""),
+                  new BackupManifest.Predecessor(last.name(), last.sha256()),
                   null));
     }
     return new Extension.Done(last, true);
   }
 
   /// The store must continue both, since it may have forked between them.
-  private Lineage.Verdict lineage(Manifest last, Manifest newest) {
+  private Lineage.Verdict lineage(BackupManifest last, BackupManifest newest) {
     Lineage.Verdict verdict = lineage(last);
     return verdict == Lineage.Verdict.CONTINUES && newest.backup().isAfter(last.backup())
         ? lineage(newest)
         : verdict;
   }
 
-  private Lineage.Verdict lineage(Manifest backup) {
+  private Lineage.Verdict lineage(BackupManifest backup) {
     return Lineage.of(archiver.store(), backup.contents(), catalog.folder().uri());
   }
 
-  private static boolean changesNothing(Manifest.Contents delta, Manifest.Contents newest) {
+  private static boolean changesNothing(
+      BackupManifest.Contents delta, BackupManifest.Contents newest) {
     return delta.afterRevision() == delta.revision()
         && newest.hasOwnState()
         && delta.stateSha256().equals(newest.stateSha256())
         && delta.compactRevision() <= Math.max(0, newest.compactRevision());
   }
 
-  Manifest.Origin origin() {
+  BackupManifest.Origin origin() {
     return archiver.store().origin();
   }
 
-  Manifest publish(BackupDraft draft) {
+  BackupManifest publish(BackupDraft draft) {
     archiver.progress().accept("uploading revision " + draft.contents().revision());
-    Manifest manifest = catalog.publish(draft);
+    BackupManifest manifest = catalog.publish(draft);
     WorkFolder.remove(draft.file());
     return manifest;
   }

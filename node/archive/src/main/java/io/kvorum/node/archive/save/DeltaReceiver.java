@@ -1,6 +1,6 @@
 package io.kvorum.node.archive.save;
 
-import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.delta.DeltaWriter;
 import io.kvorum.node.backup.etcd.KeyBucket;
 import io.kvorum.node.backup.etcd.LeasesAndAccounts;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// Saves the changes after a backup in a local file, and checks that no revision is missing.
 final class DeltaReceiver {
 
-  private final Manifest.Contents before;
+  private final BackupManifest.Contents before;
   private final LastChanges last;
   private final List<BackupRow> state = new ArrayList<>();
   private long revision;
@@ -26,9 +26,9 @@ final class DeltaReceiver {
   private @Nullable ChangesEnd end;
 
   /// A whole delta, and the member's time when it was read.
-  record Received(Manifest.Contents contents, Instant time) {}
+  record Received(BackupManifest.Contents contents, Instant time) {}
 
-  DeltaReceiver(Manifest.Contents before) {
+  DeltaReceiver(BackupManifest.Contents before) {
     this.before = before;
     last = new LastChanges(before.lastChanges());
     revision = before.revision();
@@ -51,7 +51,7 @@ final class DeltaReceiver {
       return Optional.empty();
     }
     var contents =
-        new Manifest.Contents(
+        new BackupManifest.Contents(
             before.revision(),
             revision,
             end.getCompactRevision(),

@@ -2,7 +2,7 @@ package io.kvorum.node.archive.save;
 
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
-import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.backup.bolt.BoltEntries;
 import io.kvorum.node.backup.bolt.BoltFile;
 import io.kvorum.node.backup.bolt.DamagedBoltException;
@@ -19,10 +19,10 @@ import java.util.Optional;
 /// What one pass over a local full backup finds.
 ///
 /// @param lineage how the file relates to the backup that it was compared with
-record FullFile(Manifest.Contents contents, Lineage.Verdict lineage) {
+record FullFile(BackupManifest.Contents contents, Lineage.Verdict lineage) {
 
   /// Reads a file, and compares it with an earlier backup if there is one.
-  static FullFile read(Path path, Optional<Manifest> earlier) {
+  static FullFile read(Path path, Optional<BackupManifest> earlier) {
     try (BackupFile file = BackupFile.open(path)) {
       return read(BoltFile.open(file), earlier.map(manifest -> new Lineage(manifest.contents())));
     } catch (IOException e) {
@@ -55,7 +55,8 @@ record FullFile(Manifest.Contents contents, Lineage.Verdict lineage) {
     }
     String state = LeasesAndAccounts.of(file).sha256();
     return new FullFile(
-        new Manifest.Contents(revision, revision, compactRevision, revision, state, last.marks()),
+        new BackupManifest.Contents(
+            revision, revision, compactRevision, revision, state, last.marks()),
         lineage.map(each -> each.verdict(compactRevision + 1)).orElse(Lineage.Verdict.UNKNOWN));
   }
 }

@@ -1,6 +1,6 @@
 package io.kvorum.node.archive.save;
 
-import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.backup.etcd.KeyBucket;
 import io.kvorum.node.proto.archive.BackupRow;
 import io.kvorum.node.proto.archive.ChangesResponse;
@@ -23,13 +23,13 @@ final class Lineage {
     UNSUPPORTED
   }
 
-  private final Manifest.Contents backup;
+  private final BackupManifest.Contents backup;
   private final Set<String> unseen;
   private final long firstRevision;
   private final long firstPosition;
   private boolean differs;
 
-  Lineage(Manifest.Contents backup) {
+  Lineage(BackupManifest.Contents backup) {
     this.backup = backup;
     unseen = new HashSet<>(backup.lastChanges());
     boolean none = backup.lastChanges().isEmpty();
@@ -41,7 +41,7 @@ final class Lineage {
   ///
   /// If all of the backup is compacted, the archive's hold vouches for it. That was put right after
   /// the backup's revision, and survives neither a restore nor a wipe.
-  static Verdict of(LiveStore store, Manifest.Contents backup, String archive) {
+  static Verdict of(LiveStore store, BackupManifest.Contents backup, String archive) {
     var lineage = new Lineage(backup);
     long first =
         Math.min(backup.revision(), Math.max(lineage.firstRevision, backup.compactRevision() + 1));

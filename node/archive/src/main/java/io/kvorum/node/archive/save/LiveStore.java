@@ -1,6 +1,6 @@
 package io.kvorum.node.archive.save;
 
-import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.proto.archive.ChangesResponse;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -25,7 +25,7 @@ public interface LiveStore {
   /// @param hash unsigned
   record KvHash(long hash, long compactRevision) {}
 
-  Manifest.Origin origin();
+  BackupManifest.Origin origin();
 
   long revision();
 

@@ -2,9 +2,9 @@ package io.kvorum.node.archive.retention;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.node.archive.catalog.BackupChain;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.BackupName.Kind;
-import io.kvorum.node.archive.catalog.Chain;
 import io.kvorum.testkit.Seeds;
 import java.time.Duration;
 import java.time.Instant;
@@ -135,7 +135,7 @@ final class RetentionPlanTest {
   }
 
   private static Set<BackupName> restorable(List<BackupName> all, Predicate<BackupName> sound) {
-    return Chain.split(all).stream()
+    return BackupChain.split(all).stream()
         .flatMap(chain -> chain.restorable(sound).stream())
         .collect(Collectors.toCollection(HashSet::new));
   }

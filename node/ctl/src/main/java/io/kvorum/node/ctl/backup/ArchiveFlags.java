@@ -2,7 +2,7 @@ package io.kvorum.node.ctl.backup;
 
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
-import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.destination.Destination;
 import io.kvorum.node.archive.destination.Destinations;
 import io.kvorum.node.archive.destination.S3Options;
@@ -99,7 +99,7 @@ record ArchiveFlags(FlagValues values) {
       throw invalid("--max-age must not be negative");
     }
     return new BackupRequest(
-        new Manifest.Labels(values.text("owner"), values.text("id")),
+        new BackupManifest.Labels(values.text("owner"), values.text("id")),
         values.on("take-over"),
         values.isSet("hold-bytes") ? count("hold-bytes") : defaultHoldBytes,
         BackupRequest.DELTA_BYTES,

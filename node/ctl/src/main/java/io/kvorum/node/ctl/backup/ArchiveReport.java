@@ -2,7 +2,7 @@ package io.kvorum.node.ctl.backup;
 
 import com.google.gson.JsonObject;
 import io.kvorum.node.archive.catalog.ArchiveSummary;
-import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +40,7 @@ final class ArchiveReport {
     archive.verified().ifPresent(this::put);
   }
 
-  void put(Manifest.Proof proof) {
+  void put(BackupManifest.Proof proof) {
     var verified = new JsonObject();
     verified.addProperty("revision", proof.revision());
     verified.addProperty("time", proof.time());

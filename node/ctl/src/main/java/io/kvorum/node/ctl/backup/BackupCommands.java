@@ -1,10 +1,10 @@
 package io.kvorum.node.ctl.backup;
 
 import io.kvorum.node.archive.catalog.ArchiveSummary;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
 import io.kvorum.node.archive.catalog.ClusterSearch;
-import io.kvorum.node.archive.catalog.Manifest;
 import io.kvorum.node.archive.destination.Destination;
 import io.kvorum.node.archive.save.Archiver;
 import io.kvorum.node.archive.save.BackupOutcome;
@@ -114,7 +114,7 @@ public final class BackupCommands {
   }
 
   private static ArchiveReport report(BackupOutcome outcome) {
-    Manifest backup = outcome.backup();
+    BackupManifest backup = outcome.backup();
     var report = new ArchiveReport();
     report.put("kind", outcome.unchanged() ? "None" : backup.kind());
     describe(report, backup, outcome.uri());
@@ -125,7 +125,7 @@ public final class BackupCommands {
       report.say("A full backup was needed: " + outcome.gap() + ".");
     }
     BackupName name = backup.backup();
-    Manifest.Proof proof = backup.proof();
+    BackupManifest.Proof proof = backup.proof();
     if (outcome.unchanged()) {
       report.say("Nothing has changed since the backup of revision %d.".formatted(name.revision()));
       return report;
@@ -147,7 +147,7 @@ public final class BackupCommands {
     return report;
   }
 
-  private static void describe(ArchiveReport report, Manifest backup, String uri) {
+  private static void describe(ArchiveReport report, BackupManifest backup, String uri) {
     report.put("name", backup.name());
     report.put("uri", uri);
     report.put("clusterID", backup.store().clusterID());

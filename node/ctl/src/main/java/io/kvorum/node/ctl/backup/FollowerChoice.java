@@ -5,7 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
-import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.client.CtlConfig;
 import io.kvorum.node.ctl.command.Invocation;
@@ -124,14 +124,14 @@ final class FollowerChoice {
         member, status, Objects.requireNonNullElse(trailers.get(), new Metadata()));
   }
 
-  private Manifest.Origin origin(Candidate candidate) {
+  private BackupManifest.Origin origin(Candidate candidate) {
     List<Member> members =
         ClusterGrpc.newBlockingStub(candidate.client().stream())
             .withDeadlineAfter(timeout)
             .memberList(MemberListRequest.getDefaultInstance())
             .getMembersList();
     String level = Objects.requireNonNullElse(candidate.trailers().get(FEATURE_LEVEL), "");
-    return new Manifest.Origin(
+    return new BackupManifest.Origin(
         candidate.clusterId(),
         candidate.status().getVersion(),
         Objects.requireNonNullElse(candidate.trailers().get(VERSION), ""),

@@ -6,7 +6,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
-import io.kvorum.node.archive.catalog.Manifest;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.save.LiveStore;
 import io.kvorum.node.ctl.client.Client;
 import io.kvorum.node.ctl.client.RpcErrors;
@@ -35,7 +35,7 @@ import java.util.regex.Pattern;
 /// The member that a backup reads from, over gRPC.
 ///
 /// @param timeout of a small call
-record RemoteMember(Client client, Manifest.Origin origin, Duration timeout)
+record RemoteMember(Client client, BackupManifest.Origin origin, Duration timeout)
     implements LiveStore, AutoCloseable {
 
   /// The limit of a call that reads the whole store. Keepalive pings notice a dead member sooner.

@@ -3,11 +3,11 @@ package io.kvorum.node.ctl.backup;
 import com.google.gson.JsonObject;
 import io.kvorum.node.archive.ArchiveException;
 import io.kvorum.node.archive.ArchiveException.Reason;
+import io.kvorum.node.archive.catalog.BackupManifest;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
 import io.kvorum.node.archive.catalog.ClusterFolder;
 import io.kvorum.node.archive.catalog.ClusterSearch;
-import io.kvorum.node.archive.catalog.Manifest;
 import io.kvorum.node.archive.destination.Destination;
 import io.kvorum.node.archive.destination.DestinationException;
 import io.kvorum.node.archive.restore.ChainTarget;
@@ -242,7 +242,7 @@ sealed interface RestoreSource extends AutoCloseable {
         run.progress("uploading to " + saveTo);
         try (Destination destination = run.flags().open(saveTo)) {
           var folder = new ClusterFolder(destination, clusterId);
-          Manifest copy =
+          BackupManifest copy =
               SurvivorCopy.upload(folder, file, saved.get("sha256").getAsString(), Instant.now());
           String uri = folder.uri(copy.backup().dataObject());
           report.put("uri", uri);

@@ -144,10 +144,10 @@ public final class DiffCommand {
 
   private void report(KeyMergeJoin join, long from) throws CtlFailure, IOException {
     // Read before the report begins, so that a refused revision prints nothing but its error.
-    Difference next = Difference.next(join);
+    KeyDifference next = KeyDifference.next(join);
     var report = new DiffReport(invocation.console().output(), !invocation.plain(), from, to);
     var putBack = new PutBack(store, flags.on("delete-added"), report);
-    for (; next != null; next = Difference.next(join)) {
+    for (; next != null; next = KeyDifference.next(join)) {
       if (flags.on("put-back")) {
         putBack.add(next);
       } else {

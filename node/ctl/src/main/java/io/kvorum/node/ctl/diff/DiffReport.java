@@ -52,7 +52,7 @@ final class DiffReport {
     }
   }
 
-  void add(Difference difference, Fate fate) throws IOException {
+  void add(KeyDifference difference, Fate fate) throws IOException {
     counts.merge(difference.kind(), 1L, Long::sum);
     counts.merge(fate, 1L, Long::sum);
     String kind = difference.kind().name().toLowerCase(Locale.ROOT);
@@ -76,9 +76,9 @@ final class DiffReport {
   }
 
   void finish(boolean putBack) throws IOException {
-    long added = count(Difference.Kind.ADDED);
-    long changed = count(Difference.Kind.CHANGED);
-    long deleted = count(Difference.Kind.DELETED);
+    long added = count(KeyDifference.Kind.ADDED);
+    long changed = count(KeyDifference.Kind.CHANGED);
+    long deleted = count(KeyDifference.Kind.DELETED);
     if (json == null) {
       String undone =
           "; %d undone, %d kept, %d skipped".formatted(undone(), count(Fate.KEPT), skipped());

@@ -32,7 +32,7 @@ final class PutBack {
   private final RemoteStore store;
   private final boolean deleteAdded;
   private final DiffReport report;
-  private final List<Difference> waiting = new ArrayList<>();
+  private final List<KeyDifference> waiting = new ArrayList<>();
   private long waitingBytes;
 
   PutBack(RemoteStore store, boolean deleteAdded, DiffReport report) {
@@ -41,7 +41,7 @@ final class PutBack {
     this.report = report;
   }
 
-  void add(Difference difference) throws CtlFailure, IOException {
+  void add(KeyDifference difference) throws CtlFailure, IOException {
     long bytes = bytes(difference);
     if (waiting.size() == MAX_KEYS || waitingBytes + bytes > MAX_BYTES) {
       flush();
@@ -56,32 +56,32 @@ final class PutBack {
     waitingBytes = 0;
   }
 
-  private static long bytes(Difference difference) {
+  private static long bytes(KeyDifference difference) {
     KeyValue before = difference.before();
     KeyValue after = difference.after();
     return (before == null ? 0L : before.getSerializedSize())
         + (after == null ? 0L : after.getSerializedSize());
   }
 
-  private void undo(List<Difference> differences) throws CtlFailure, IOException {
-    List<Difference> wanted = differences.stream().filter(this::isWanted).toList();
+  private void undo(List<KeyDifference> differences) throws CtlFailure, IOException {
+    List<KeyDifference> wanted = differences.stream().filter(this::isWanted).toList();
     Optional<Fate> fate = wanted.isEmpty() ? Optional.of(Fate.KEPT) : commit(wanted);
     if (fate.isEmpty()) {
       undo(differences.subList(0, differences.size() / 2));
       undo(differences.subList(differences.size() / 2, differences.size()));
       return;
     }
-    for (Difference difference : differences) {
+    for (KeyDifference difference : differences) {
       report.add(difference, isWanted(difference) ? fate.get() : Fate.KEPT);
     }
   }
 
-  private boolean isWanted(Difference difference) {
+  private boolean isWanted(KeyDifference difference) {
     return deleteAdded || difference.before() != null;
   }
 
   /// Returns the fate of all these keys, or empty if they must be tried apart.
-  private Optional<Fate> commit(List<Difference> differences) throws CtlFailure, IOException {
+  private Optional<Fate> commit(List<KeyDifference> differences) throws CtlFailure, IOException {
     boolean isSingle = differences.size() == 1;
     try {
       TxnResponse response = store.commit(transaction(differences));
@@ -101,16 +101,16 @@ final class PutBack {
   }
 
   /// The key may be back already: after an earlier run, or a retry whose first answer was lost.
-  private static Fate refused(Difference difference, TxnResponse response) {
+  private static Fate refused(KeyDifference difference, TxnResponse response) {
     RangeResponse now = response.getResponses(0).getResponseRange();
     return difference.wasBefore(now.getKvsCount() == 0 ? null : now.getKvs(0))
         ? Fate.PUT_BACK
         : Fate.CHANGED_AGAIN;
   }
 
-  private static TxnRequest transaction(List<Difference> differences) {
+  private static TxnRequest transaction(List<KeyDifference> differences) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
-    for (Difference difference : differences) {
+    for (KeyDifference difference : differences) {
       KeyValue before = difference.before();
       KeyValue after = difference.after();
       txn.addCompare(

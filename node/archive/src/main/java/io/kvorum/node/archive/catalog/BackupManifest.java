@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// Describes one backup. It is written last and never replaced: a backup counts once it is there.
 ///
 /// @param predecessor the backup that a delta continues
-public record Manifest(
+public record BackupManifest(
     int format,
     String name,
     String kind,
@@ -89,12 +89,12 @@ public record Manifest(
   }
 
   /// Parses a manifest. Empty if it is no JSON or its checksum is wrong.
-  static Optional<Manifest> parse(String text) {
+  static Optional<BackupManifest> parse(String text) {
     try {
       if (JsonParser.parseString(text) instanceof JsonObject fields) {
         JsonElement stated = fields.remove(CHECKSUM);
         if (checksum(fields).equals(stated)) {
-          return Optional.of(JSON.fromJson(fields, Manifest.class));
+          return Optional.of(JSON.fromJson(fields, BackupManifest.class));
         }
       }
       return Optional.empty();

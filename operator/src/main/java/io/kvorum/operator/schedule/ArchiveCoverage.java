@@ -14,18 +14,18 @@ import org.jspecify.annotations.Nullable;
 /// @param gap the newest break in the deltas, until the backups before it are deleted
 @JsonInclude(JsonInclude.Include.NON_NULL)
 @JsonIgnoreProperties(ignoreUnknown = true)
-public record Coverage(
+public record ArchiveCoverage(
     String clusterId, String location, @Nullable StoreBackupStatus newest, @Nullable Gap gap) {
 
   /// The deltas stop somewhere before this revision, for this reason.
   public record Gap(long revision, String why) {}
 
-  static Coverage empty(String clusterId, String location) {
-    return new Coverage(clusterId, location, null, null);
+  static ArchiveCoverage empty(String clusterId, String location) {
+    return new ArchiveCoverage(clusterId, location, null, null);
   }
 
   /// Adds a result. Only a delta can find a gap.
-  Coverage with(BackupType type, StoreBackupStatus result) {
+  ArchiveCoverage with(BackupType type, StoreBackupStatus result) {
     long revision = Objects.requireNonNullElse(result.revision(), 0L);
     boolean broke = type != BackupType.FULL && newest != null && result.gap() != null;
     Gap last = broke ? new Gap(revision, Objects.requireNonNull(result.gap())) : gap;
@@ -35,7 +35,8 @@ public record Coverage(
             && last != null
             && result.oldestRevision() != null
             && result.oldestRevision() >= last.revision();
-    return new Coverage(clusterId, location, result.in(null, null, null, null), aged ? null : last);
+    return new ArchiveCoverage(
+        clusterId, location, result.in(null, null, null, null), aged ? null : last);
   }
 
   @Nullable BackupProof proof() {

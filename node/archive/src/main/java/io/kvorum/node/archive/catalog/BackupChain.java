@@ -9,7 +9,7 @@ import java.util.function.Predicate;
 
 /// The backups of one history, in [BackupName#ORDER]. They agree on every revision, so any full
 /// backup can be continued by any delta that covers the next revision.
-public record Chain(List<BackupName> backups) {
+public record BackupChain(List<BackupName> backups) {
 
   /// The backups that restore a revision: a full one, and deltas in order.
   public record Route(BackupName base, List<BackupName> deltas) {
@@ -22,12 +22,12 @@ public record Chain(List<BackupName> backups) {
   }
 
   /// Splits backups into their chains, oldest first.
-  public static List<Chain> split(List<BackupName> backups) {
+  public static List<BackupChain> split(List<BackupName> backups) {
     var byNumber = new TreeMap<Long, List<BackupName>>();
     for (BackupName name : backups.stream().sorted(BackupName.ORDER).toList()) {
       byNumber.computeIfAbsent(name.chain(), _ -> new ArrayList<>()).add(name);
     }
-    return byNumber.values().stream().map(Chain::new).toList();
+    return byNumber.values().stream().map(BackupChain::new).toList();
   }
 
   public long number() {

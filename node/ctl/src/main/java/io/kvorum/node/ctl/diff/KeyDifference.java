@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param before null if the key was added
 /// @param after null if the key was deleted
-record Difference(ByteString key, @Nullable KeyValue before, @Nullable KeyValue after) {
+record KeyDifference(ByteString key, @Nullable KeyValue before, @Nullable KeyValue after) {
   /// What has happened to the key.
   enum Kind {
     ADDED,
@@ -21,14 +21,15 @@ record Difference(ByteString key, @Nullable KeyValue before, @Nullable KeyValue 
   }
 
   /// Returns the next difference in a join of old and new keys, or null at its end.
-  static @Nullable Difference next(KeyMergeJoin join) throws CtlFailure, IOException {
+  static @Nullable KeyDifference next(KeyMergeJoin join) throws CtlFailure, IOException {
     for (Pair pair = join.next(); pair != null; pair = join.next()) {
-      Difference found =
+      KeyDifference found =
           switch (pair) {
-            case Pair.SourceOnly(KeyValue before) -> new Difference(before.getKey(), before, null);
-            case Pair.TargetOnly(KeyValue after) -> new Difference(after.getKey(), null, after);
+            case Pair.SourceOnly(KeyValue before) ->
+                new KeyDifference(before.getKey(), before, null);
+            case Pair.TargetOnly(KeyValue after) -> new KeyDifference(after.getKey(), null, after);
             case Pair.Both(KeyValue before, KeyValue after) ->
-                new Difference(before.getKey(), before, after);
+                new KeyDifference(before.getKey(), before, after);
           };
       if (!found.wasBefore(found.after)) {
         return found;

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /// A command that edits the list of held members in the StoreCluster's annotation.
-abstract class HoldCommand implements Runnable {
+abstract class HoldMemberCommand implements Runnable {
 
   @Parameters(paramLabel = "MEMBER", description = "Name of the member, such as demo-2.")
   String member = "";
@@ -24,7 +24,7 @@ abstract class HoldCommand implements Runnable {
   final PluginClient api;
   final PrintWriter out;
 
-  HoldCommand(PluginClient api, PrintWriter out) {
+  HoldMemberCommand(PluginClient api, PrintWriter out) {
     this.api = api;
     this.out = out;
   }
@@ -36,7 +36,7 @@ abstract class HoldCommand implements Runnable {
         "Run a member's Pod with its volume but without the store.",
         "The member must be down already, or a quorum must remain without it. A held member is never replaced."
       })
-  static final class Hold extends HoldCommand {
+  static final class Hold extends HoldMemberCommand {
 
     Hold(PluginClient api, PrintWriter out) {
       super(api, out);
@@ -72,7 +72,7 @@ abstract class HoldCommand implements Runnable {
 
   /// `kubectl kvorum release`.
   @Command(name = "release", description = "Start the store of a held member again.")
-  static final class Release extends HoldCommand {
+  static final class Release extends HoldMemberCommand {
 
     Release(PluginClient api, PrintWriter out) {
       super(api, out);

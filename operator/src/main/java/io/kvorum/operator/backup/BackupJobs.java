@@ -14,12 +14,12 @@ import java.util.Objects;
 import java.util.Optional;
 
 /// Builds the Jobs that make, verify and delete the backups of one cluster.
-final class BackupCommands {
+final class BackupJobs {
 
   private final ClusterSettings settings;
   private final BackupSource source;
 
-  BackupCommands(ClusterSettings settings, BackupSource source) {
+  BackupJobs(ClusterSettings settings, BackupSource source) {
     this.settings = settings;
     this.source = source;
   }
