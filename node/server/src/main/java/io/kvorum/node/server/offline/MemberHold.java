@@ -7,7 +7,7 @@ import java.util.concurrent.Semaphore;
 
 /// `kvorum node hold`: keeps a container alive without its member. The image has no shell and no
 /// `sleep` that could do it.
-final class HoldCommand {
+final class MemberHold {
   static final String NAME = "hold";
 
   static final String HELP =
@@ -27,7 +27,7 @@ final class HoldCommand {
       To end the hold on Kubernetes, run: kubectl kvorum release MEMBER
       """;
 
-  private HoldCommand() {}
+  private MemberHold() {}
 
   static ExitCode run(PrintStream out) {
     var stop = new Semaphore(0);
