@@ -44,7 +44,9 @@ record RecoveryView(
               result.path("lastIndex").asLong(),
               result.path("revision").asLong(),
               result.path("time").asText()),
-          null);
+          result.path("corrupt").asBoolean()
+              ? "it has a CORRUPT alarm: its keys differ from the other members'"
+              : null);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.node.server.offline;
 
 import com.google.gson.JsonObject;
+import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.raft.MemberId;
@@ -133,6 +134,9 @@ final class InspectCommands {
     if (directory.isRemoved()) {
       result.addProperty("removed", true);
     }
+    if (view.alarms().stream().anyMatch(this::callsItCorrupt)) {
+      result.addProperty("corrupt", true);
+    }
     result.addProperty("term", Math.max(member.hardState().term(), view.appliedTerm()));
     result.addProperty("lastTerm", view.appliedTerm());
     result.addProperty("lastIndex", view.appliedIndex());
@@ -150,6 +154,13 @@ final class InspectCommands {
       result.addProperty("hash", Integer.toUnsignedLong(((Outcome.Hashed) view.hash(0)).hash()));
     }
     return result;
+  }
+
+  /// Such a member's files are intact, but its keys differ from the other members'. A backup has
+  /// the same keys, and a restore drops the alarm.
+  private boolean callsItCorrupt(Alarm alarm) {
+    return alarm.memberId() == directory.identity().memberId()
+        && alarm.type().matches(Alarm.Type.CORRUPT);
   }
 
   /// One line for each field. Its label is the field's name in plain words.

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.node.core.kv.apply.ApplyBounds;
 import io.kvorum.node.core.kv.apply.Compaction;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
+import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.store.CompactionProgress;
@@ -79,6 +80,27 @@ final class CrashedMember {
       member.directory.close();
     }
     return member.history;
+  }
+
+  /// Creates a member whose log ends with a CORRUPT alarm, for itself or for another member.
+  static void createWithAlarm(Path data, boolean isItsOwn, RandomGenerator random) {
+    var member = new CrashedMember(data, random);
+    try {
+      long id = member.directory.identity().orElseThrow().memberId();
+      long accused = isItsOwn ? id : id + 1;
+      int level = KvStateMachine.MAX_FEATURE_LEVEL;
+      member.append(
+          Stream.of(
+                  new Command.MemberAttributes(id, "default", List.of(), "3.6.0", level),
+                  new Command.FeatureLevel(level),
+                  new Command.AlarmRequest(
+                      Alarm.Action.ACTIVATE, accused, Alarm.Type.CORRUPT_MEMBER))
+              .map(member.history::add)
+              .toList());
+    } finally {
+      member.store.close();
+      member.directory.close();
+    }
   }
 
   private static RocksStore open(Path folder) {

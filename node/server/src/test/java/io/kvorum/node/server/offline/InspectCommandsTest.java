@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// `inspect` and `save-snapshot` find a member's whole log, and leave its directory as it was.
 final class InspectCommandsTest {
@@ -49,6 +50,16 @@ final class InspectCommandsTest {
           assertThat(OfflineRun.of("inspect", "--data-dir", restored, "--hash").number("hash"))
               .isEqualTo(history.hash());
         });
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void corruptAlarm_isShown_ifItNamesThisMember(boolean isItsOwn) {
+    Path data = folder.resolve("data");
+    CrashedMember.createWithAlarm(data, isItsOwn, new SplittableRandom(1));
+
+    assertThat(OfflineRun.of("inspect", "--data-dir", data).success().has("corrupt"))
+        .isEqualTo(isItsOwn);
   }
 
   @Test
