@@ -6,6 +6,7 @@ import static io.kvorum.node.server.Calls.putRequest;
 import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.proto.archive.ArchiveGrpc;
 import io.kvorum.node.proto.archive.BackupRow;
@@ -16,16 +17,20 @@ import io.kvorum.node.proto.archive.HoldRequest;
 import io.kvorum.node.proto.archive.HoldResponse;
 import io.kvorum.node.proto.archive.HoldsRequest;
 import io.kvorum.node.proto.etcd.CompactionRequest;
+import io.kvorum.node.proto.etcd.DefragmentRequest;
+import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.node.server.member.MemberBackend;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.testkit.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,6 +80,40 @@ final class ArchiveServiceTest {
                   && follower.status().currentStatus().heldBytes() == 0);
       assertThat(errorOf(() -> changes(follower, 3, 0))).isEqualTo(COMPACTED);
       assertThat(cluster.nodes()).anyMatch(node -> node.status().counters().holdsBroken.sum() > 0);
+    }
+  }
+
+  /// Nothing else flushes an idle store, so the deleted rows would keep their space.
+  @Test
+  void releasedHold_givesItsDiskSpaceBack() throws Exception {
+    try (var cluster = LocalCluster.started(folder, 1)) {
+      LocalCluster.Node node = cluster.node(1);
+      holdUntilDone(node, 2, AMPLE_BYTES);
+      var random = new SplittableRandom(1);
+      var value = new byte[14_000];
+      long revision = 0;
+      for (int round = 0; round < 9; round++) {
+        var txn = TxnRequest.newBuilder();
+        for (int i = 0; i < 100; i++) {
+          random.nextBytes(value);
+          txn.addSuccessBuilder()
+              .getRequestPutBuilder()
+              .setKey(ByteString.copyFromUtf8("k" + i))
+              .setValue(ByteString.copyFrom(value));
+        }
+        revision = node.kv().txn(txn.build()).getHeader().getRevision();
+      }
+      compact(node, revision);
+      var _ =
+          MaintenanceGrpc.newBlockingStub(node.channel())
+              .defragment(DefragmentRequest.getDefaultInstance());
+      var backend = (MemberBackend) node.status();
+      assertThat(backend.bytesOnDisk()).isGreaterThan(11_000_000);
+
+      hold(node, "a", 0, 0);
+
+      Await.until(
+          "the held rows are gone", LocalCluster.BOUND, () -> backend.bytesOnDisk() < 8_000_000);
     }
   }
 

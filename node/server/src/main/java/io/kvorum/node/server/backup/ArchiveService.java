@@ -22,6 +22,7 @@ import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ResponseHeaders;
 import io.kvorum.node.server.api.UnaryCall;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.LongAdder;
 
 /// The Archive service: what incremental backups need from a member.
 public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
@@ -50,6 +51,11 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
               @Override
               protected void succeeded(Answer answer) {
                 send(request, this, paced);
+              }
+
+              @Override
+              protected LongAdder refusals() {
+                return backend.counters().readsFailed;
               }
             }));
   }

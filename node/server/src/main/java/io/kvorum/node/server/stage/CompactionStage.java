@@ -30,7 +30,7 @@ public final class CompactionStage implements StateObserver {
   /// Confined to the stage's thread.
   private Compaction compaction;
 
-  /// The total of removed bytes at the last flush request.
+  /// The total of deleted bytes at the last flush request.
   private long flushedBytes;
 
   private final Runnable onSwitched;
@@ -55,7 +55,7 @@ public final class CompactionStage implements StateObserver {
     this.onSpaceToGain = onSpaceToGain;
     this.compactions = compactions;
     this.compaction = compactions.get();
-    this.flushedBytes = compaction.removedBytes();
+    this.flushedBytes = deletedBytes();
     this.apply = apply;
     this.thread = new StageThread("compaction", this::run, onFailure);
   }
@@ -93,7 +93,7 @@ public final class CompactionStage implements StateObserver {
     if (stateReplaced) {
       stateReplaced = false;
       compaction = compactions.get();
-      flushedBytes = compaction.removedBytes();
+      flushedBytes = deletedBytes();
       onSwitched.run();
     }
     boolean removed = false;
@@ -116,12 +116,16 @@ public final class CompactionStage implements StateObserver {
   }
 
   private boolean shouldFlush() {
-    long removedBytes = compaction.removedBytes();
-    boolean worth = removedBytes - flushedBytes >= FLUSH_THRESHOLD_BYTES;
+    long deletedBytes = deletedBytes();
+    boolean worth = deletedBytes - flushedBytes >= FLUSH_THRESHOLD_BYTES;
     if (worth) {
-      flushedBytes = removedBytes;
+      flushedBytes = deletedBytes;
     }
     return worth;
+  }
+
+  private long deletedBytes() {
+    return compaction.removedBytes() + compaction.droppedHeldBytes();
   }
 
   private List<Runnable> takeFinished() {

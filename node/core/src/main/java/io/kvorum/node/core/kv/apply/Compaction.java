@@ -34,6 +34,7 @@ public final class Compaction {
   private final KvStore store;
   private final LongSupplier freeBytes;
   private final Consumer<Hold> onBroken;
+  private long droppedHeldBytes;
 
   public Compaction(KvStore store) {
     this(store, () -> Long.MAX_VALUE, _ -> {});
@@ -58,6 +59,11 @@ public final class Compaction {
     return CompactionProgress.read(store.latest()).bytes();
   }
 
+  /// The size of the held rows that this object has deleted.
+  public long droppedHeldBytes() {
+    return droppedHeldBytes;
+  }
+
   /// Visits up to `maxChanges` changes and deletes the versions that they made obsolete. Returns
   /// true if more remain. After the last step, the apply stage should publish a new view to show
   /// the smaller `bytesInUse`.
@@ -72,6 +78,7 @@ public final class Compaction {
       KvStore.Batch batch = store.newBatch();
       var held = new HoldStep(snapshot, batch, removal.target(), freeBytes);
       boolean isTrimming = held.trim(maxChanges);
+      droppedHeldBytes += held.droppedBytes();
       List<Hold> broken = !isTrimming && held.isOverBound() ? held.breakOldest() : List.of();
       boolean isBusyWithHolds = isTrimming || !broken.isEmpty();
       if (!isBusyWithHolds && removal.isInProgress()) {

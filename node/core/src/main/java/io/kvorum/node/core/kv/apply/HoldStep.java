@@ -132,6 +132,11 @@ final class HoldStep {
     return broken;
   }
 
+  /// By how much the held rows have shrunk in this step.
+  long droppedBytes() {
+    return Math.max(0, before.bytes() - bytes);
+  }
+
   boolean hasChangedBytes() {
     return bytes != before.bytes();
   }

@@ -60,7 +60,7 @@ public final class ArchiveRows {
     batch.put(Space.META, noteKey(note.revision()), number(note.unixMillis()));
   }
 
-  public static byte[] noteKey(long revision) {
+  private static byte[] noteKey(long revision) {
     return Rows.meta('T', number(revision));
   }
 
