@@ -1323,12 +1323,21 @@ spec:
                     description: Highest revision of the old cluster that the operator
                       or a backup has seen.
                     type: integer
+                  lostNodes:
+                    description: Nodes of voters that were not ready. If enough return
+                      in time, the recovery is undone.
+                    items:
+                      type: string
+                    type: array
                   member:
                     description: The first member of the new cluster.
                     type: string
                   message:
                     description: Why the recovery is undone.
                     type: string
+                  missingVoters:
+                    description: Number of voters that the quorum lacked.
+                    type: integer
                   operationUID:
                     description: UID of the StoreOperation.
                     type: string
@@ -1477,12 +1486,21 @@ spec:
                     description: Highest revision of the old cluster that the operator
                       or a backup has seen.
                     type: integer
+                  lostNodes:
+                    description: Nodes of voters that were not ready. If enough return
+                      in time, the recovery is undone.
+                    items:
+                      type: string
+                    type: array
                   member:
                     description: The first member of the new cluster.
                     type: string
                   message:
                     description: Why the recovery is undone.
                     type: string
+                  missingVoters:
+                    description: Number of voters that the quorum lacked.
+                    type: integer
                   operationUID:
                     description: UID of the StoreOperation.
                     type: string

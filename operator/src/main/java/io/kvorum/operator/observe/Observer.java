@@ -70,7 +70,7 @@ public final class Observer {
     this.applied = applied;
 
     this.trial = new PodDryRun(client);
-    this.rescue = new RescueObserver(client);
+    this.rescue = new RescueObserver(client, caches, clock);
     this.clock = clock;
   }
 
@@ -121,7 +121,7 @@ public final class Observer {
                 cluster,
                 recovery == null ? null : candidate(settings, recovery),
                 statuses.values(),
-                now));
+                pods));
     return new ClusterView(
         observed, details(pods, statuses, now), answers.endpoints(), records, encryption);
   }

@@ -10,6 +10,7 @@ import io.kvorum.operator.plan.RecoveryRecord;
 import io.kvorum.operator.plan.RestoreRecord;
 import io.kvorum.operator.plan.RestoredData;
 import java.time.Instant;
+import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -64,6 +65,9 @@ public final class OriginMapper {
             orEmpty(status.formerClusterID()),
             orEmpty(status.member()),
             orEmpty(status.peerURL()),
+            new RecoveryRecord.Shortfall(
+                requireNonNullElse(status.missingVoters(), 1),
+                requireNonNullElse(status.lostNodes(), List.<String>of())),
             stage(orEmpty(status.stage())),
             data(status.data()),
             requireNonNullElse(status.highestRevision(), 0L),
@@ -113,6 +117,8 @@ public final class OriginMapper {
         recovery.formerClusterId(),
         recovery.member(),
         recovery.peerUrl(),
+        recovery.shortfall().voters(),
+        recovery.shortfall().lostNodes(),
         recovery.stage().text(),
         text(recovery.data()),
         recovery.highestRevision() == 0 ? null : recovery.highestRevision(),

@@ -127,12 +127,14 @@ final class PodMapper {
     if (node.isEmpty()) {
       return knowsNodes ? NodeState.GONE : NodeState.UNKNOWN;
     }
-    boolean ready =
-        node.get().getStatus() != null
-            && node.get().getStatus().getConditions() != null
-            && node.get().getStatus().getConditions().stream()
-                .anyMatch(c -> "Ready".equals(c.getType()) && "True".equals(c.getStatus()));
-    return ready ? NodeState.READY : NodeState.NOT_READY;
+    return isReady(node.get()) ? NodeState.READY : NodeState.NOT_READY;
+  }
+
+  static boolean isReady(Node node) {
+    return node.getStatus() != null
+        && node.getStatus().getConditions() != null
+        && node.getStatus().getConditions().stream()
+            .anyMatch(c -> "Ready".equals(c.getType()) && "True".equals(c.getStatus()));
   }
 
   private static Trouble trouble(Pod pod, Instant now) {

@@ -1,6 +1,7 @@
 package io.kvorum.operator.observe;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
@@ -18,11 +19,16 @@ import io.kvorum.operator.plan.RestoreRecord;
 import io.kvorum.operator.plan.RestoredData;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.store.AdminClient.StatusOutcome;
+import java.time.Clock;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// Observes what restores, recoveries and holds need. It makes no call while none is in progress.
@@ -31,12 +37,16 @@ final class RescueObserver {
   private record Seen(String clusterId, long revision) {}
 
   private final KubernetesClient client;
+  private final ObjectCache caches;
+  private final Clock clock;
 
   /// The highest revision by UID of the StoreCluster. It is written to the status only once the
   /// quorum is lost, so that a busy store costs no writes.
   private final Map<String, Seen> revisions = new ConcurrentHashMap<>();
 
-  RescueObserver(KubernetesClient client) {
+  RescueObserver(KubernetesClient client, ObjectCache caches, Clock clock) {
+    this.clock = clock;
+    this.caches = caches;
     this.client = client;
   }
 
@@ -44,7 +54,8 @@ final class RescueObserver {
       StoreCluster cluster,
       @Nullable ObservedMember candidate,
       Collection<StatusOutcome> statuses,
-      Instant now) {
+      Map<String, Pod> pods) {
+    Instant now = clock.instant();
     ClusterRecord clusterRecord = StatusMapper.clusterRecord(cluster.getStatus());
     RecoveryRecord recovery = clusterRecord.origin().recovery();
     RestoreRecord restore = clusterRecord.bootstrapped() ? null : clusterRecord.origin().restore();
@@ -60,7 +71,21 @@ final class RescueObserver {
         candidate,
         Labels.holds(cluster),
         PodMapper.annotation(cluster, Labels.DATA_LOSS_ACKNOWLEDGED),
-        highest);
+        highest,
+        nodes(pods),
+        recovery == null ? Set.of() : ready(recovery.shortfall().lostNodes()));
+  }
+
+  private static Map<String, String> nodes(Map<String, Pod> pods) {
+    var nodes = new TreeMap<String, String>();
+    pods.forEach((name, pod) -> nodes.put(name, Objects.toString(pod.getSpec().getNodeName(), "")));
+    return nodes;
+  }
+
+  private Set<String> ready(List<String> nodes) {
+    return nodes.stream()
+        .filter(name -> caches.node(name).filter(node -> PodMapper.isReady(node)).isPresent())
+        .collect(Collectors.toUnmodifiableSet());
   }
 
   void forget(String uid) {

@@ -32,9 +32,12 @@ public record ObservedMember(
     return answers() && !seesLeader() && !isReady();
   }
 
-  /// Whether its Pod runs without the store.
+  /// Whether its Pod runs without the store. One that is terminating does not count: on a lost node
+  /// it would outlast its release.
   public boolean isHeld() {
-    return pod instanceof PodState.Present there && there.role() == PodState.Role.HELD;
+    return pod instanceof PodState.Present there
+        && there.role() == PodState.Role.HELD
+        && !there.terminating();
   }
 
   public boolean seesLeader() {

@@ -1,5 +1,6 @@
 package io.kvorum.operator.plan;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// A recovery from a lost quorum. Each stage is recorded before its work begins.
@@ -16,6 +17,7 @@ public record RecoveryRecord(
     String formerClusterId,
     String member,
     String peerUrl,
+    Shortfall shortfall,
     Stage stage,
     @Nullable RestoredData data,
     long highestRevision,
@@ -47,6 +49,13 @@ public record RecoveryRecord(
     }
   }
 
+  /// What the quorum lacked when the recovery began. Stopped members cannot show that they could be
+  /// back, but their nodes can.
+  ///
+  /// @param voters how many more voters it needed
+  /// @param lostNodes for each voter on a node that was not ready, the name of that node
+  public record Shortfall(int voters, List<String> lostNodes) {}
+
   /// Why a recovery is not made, as the reason and the message of its StoreOperation.
   public record Refusal(String reason, String message) {}
 
@@ -65,7 +74,7 @@ public record RecoveryRecord(
   private RecoveryRecord with(
       Stage next, @Nullable RestoredData kept, long seen, @Nullable Refusal why) {
     return new RecoveryRecord(
-        requestUid, survivor, formerClusterId, member, peerUrl, next, kept, seen, why);
+        requestUid, survivor, formerClusterId, member, peerUrl, shortfall, next, kept, seen, why);
   }
 
   /// What was kept, and what may be lost.

@@ -110,12 +110,8 @@ final class RecoveryRequests {
     if (s.listKnown() || members.stream().anyMatch(ObservedMember::seesLeader)) {
       return refuse("QuorumAnswers", "the cluster has a leader, so it needs no recovery");
     }
-    List<ObservedMember> voters =
-        members.stream()
-            .filter(m -> m.record().phase().votes() || (m.seed() && m.record().memberId() == null))
-            .toList();
-    List<ObservedMember> alive = voters.stream().filter(m -> m.answers() || m.isReady()).toList();
-    if (alive.size() < Situation.quorum(Math.max(voters.size(), s.observed().lastVoters()))) {
+    List<ObservedMember> alive = alive(s);
+    if (shortfall(s).voters() > 0) {
       return Optional.empty();
     }
     return alive.stream().allMatch(ObservedMember::answers)
@@ -128,6 +124,45 @@ final class RecoveryRequests {
             ("Kubernetes reports a quorum as alive (%s), although the operator cannot reach all of"
                     + " it; the store may still be serving")
                 .formatted(names(alive)));
+  }
+
+  /// A member that was created for an existing volume counts as a voter until it has responded.
+  private static List<ObservedMember> voters(Situation s) {
+    return s.observed().members().stream()
+        .filter(m -> m.record().phase().votes() || (m.seed() && m.record().memberId() == null))
+        .toList();
+  }
+
+  private static List<ObservedMember> alive(Situation s) {
+    return voters(s).stream().filter(m -> m.answers() || m.isReady()).toList();
+  }
+
+  static RecoveryRecord.Shortfall shortfall(Situation s) {
+    List<ObservedMember> alive = alive(s);
+    return new RecoveryRecord.Shortfall(
+        Situation.quorum(Math.max(voters(s).size(), s.observed().lastVoters())) - alive.size(),
+        voters(s).stream()
+            .filter(m -> !alive.contains(m) && DataSafety.hasData(m))
+            .filter(m ->
+                m.pod() instanceof PodState.Present pod
+                    && pod.node() == PodState.NodeState.NOT_READY)
+            .map(m -> s.observed().rescue().nodes().getOrDefault(m.name(), ""))
+            .toList());
+  }
+
+  /// The refusal if enough nodes are back for the old members to form a quorum, which loses
+  /// nothing.
+  static Optional<Refusal> returnedNodes(Situation s, RecoveryRecord recovery) {
+    List<String> back =
+        recovery.shortfall().lostNodes().stream()
+            .filter(s.observed().rescue().returnedNodes()::contains)
+            .toList();
+    return back.size() < recovery.shortfall().voters()
+        ? Optional.empty()
+        : refuse(
+            "QuorumReturns",
+            "enough nodes are ready again for a quorum of the old members: "
+                + String.join(", ", back));
   }
 
   /// Why the survivor's data cannot be read.

@@ -44,6 +44,7 @@ final class RecoveryRules {
             request.confirmedClusterId(),
             name,
             s.naming().peerUrl(name, s.desired().peerScheme()),
+            RecoveryRequests.shortfall(s),
             Stage.STOPPING,
             null,
             s.observed().rescue().highestRevision(),
@@ -73,6 +74,7 @@ final class RecoveryRules {
       return Optional.of(fail(s, recovery, "Cancelled", "its StoreOperation has ended"));
     }
     return RecoveryRequests.quorum(s)
+        .or(() -> RecoveryRequests.returnedNodes(s, recovery))
         .or(() -> RecoveryRequests.endangeredVolume(s))
         .or(() ->
             recovery.stage() == Stage.STARTING

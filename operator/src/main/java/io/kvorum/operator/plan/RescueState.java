@@ -1,5 +1,6 @@
 package io.kvorum.operator.plan;
 
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -11,13 +12,17 @@ import org.jspecify.annotations.Nullable;
 /// @param holds the members that the StoreCluster's annotation asks to hold
 /// @param acknowledged the cluster ID in the annotation that acknowledges a loss of data
 /// @param highestRevision the highest revision that the operator or a backup has seen, or 0
+/// @param nodes the node of each member's Pod
+/// @param returnedNodes the lost nodes of the recovery in progress that are ready again
 public record RescueState(
     RestoreJobState job,
     @Nullable ObservedMember candidate,
     Set<String> holds,
     String acknowledged,
-    long highestRevision) {
+    long highestRevision,
+    Map<String, String> nodes,
+    Set<String> returnedNodes) {
 
   public static final RescueState NONE =
-      new RescueState(new RestoreJobState.Absent(), null, Set.of(), "", 0);
+      new RescueState(new RestoreJobState.Absent(), null, Set.of(), "", 0, Map.of(), Set.of());
 }

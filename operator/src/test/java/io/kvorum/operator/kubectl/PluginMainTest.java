@@ -182,6 +182,10 @@ final class PluginMainTest {
           replace demo             | 1 | demo is not the name of a member
           replace demo-7           | 1 | has no member demo-7; its members are demo-1
           move-leader --timeout 5x | 2 | is not a duration
+          recover --survivor demo-1 | 2 | --confirm-cluster-id
+          hold demo-1              | 1 | the cluster would have no quorum without demo-1
+          hold demo-7              | 1 | has no member demo-7
+          release demo-1           | 1 | demo-1 is not held
           """)
   void error_isOneLine(String line, int code, String words) {
     Result result = run(line);
@@ -207,6 +211,32 @@ final class PluginMainTest {
                 "error: StoreOperation op failed: it is paused\n"));
     run("move-leader --wait=false");
     assertThat(server.getLastRequest().getMethod()).isEqualTo("POST");
+  }
+
+  @Test
+  void recover_withASurvivor_createsTheOperation() throws InterruptedException {
+    server
+        .expect()
+        .post()
+        .withPath(OURS + "storeoperations")
+        .andReturn(201, "{\"metadata\": {\"name\": \"op\"}}")
+        .once();
+    run("recover --survivor demo-1 --confirm-cluster-id a1 --bump-revision 0 --wait=false");
+    assertThat(server.getLastRequest().getUtf8Body().replace('"', '\''))
+        .contains(
+            "'type':'RecoverQuorum'",
+            "{'survivor':'demo-1','confirmClusterID':'a1','bumpRevision':0}");
+  }
+
+  @Test
+  void release_keepsTheOtherHolds() throws InterruptedException {
+    String held =
+        "{\"metadata\": {\"name\": \"two\", \"namespace\": \"team\", \"resourceVersion\": \"5\", \"annotations\": {\"kvorum.io/hold\": \"two-1, two-2\"}}}";
+    answer(OURS + "storeclusters/two", 200, held);
+    server.expect().patch().withPath(OURS + "storeclusters/two").andReturn(200, held).once();
+    assertThat(run("release two-1").code()).isZero();
+    assertThat(server.getLastRequest().getUtf8Body().replace('"', '\''))
+        .isEqualTo("{'metadata':{'resourceVersion':'5','annotations':{'kvorum.io/hold':'two-2'}}}");
   }
 
   @Test

@@ -17,6 +17,7 @@ import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterSpec;
+import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.StoreMember;
 import io.kvorum.crds.StoreOperation;
 import io.kvorum.operator.plan.MemberHealth;
@@ -24,6 +25,8 @@ import io.kvorum.operator.plan.Naming;
 import io.kvorum.operator.plan.ObservedState;
 import io.kvorum.operator.plan.PodState;
 import io.kvorum.operator.plan.ReadResult;
+import io.kvorum.operator.plan.RestoreJobState;
+import io.kvorum.operator.plan.RestoredData;
 import io.kvorum.operator.plan.Scheme;
 import io.kvorum.operator.plan.Step;
 import io.kvorum.operator.plan.VolumeState;
@@ -83,6 +86,10 @@ final class ObserverTest {
   }
 
   private ObservedState look() {
+    return look(cluster("now"));
+  }
+
+  private ObservedState look(StoreCluster cluster) {
     try (var stores = new AdminClient()) {
       var observer =
           new Observer(
@@ -92,9 +99,60 @@ final class ObserverTest {
               new AppliedObjects(),
               Clock.systemUTC());
       return observer
-          .observe(cluster("now"), ClusterSettings.of(cluster("now")), TlsState.NONE, Map.of())
+          .observe(cluster, ClusterSettings.of(cluster), TlsState.NONE, Map.of())
           .observed();
     }
+  }
+
+  private void has(String path, String yaml) {
+    server
+        .expect()
+        .get()
+        .withPath(path)
+        .andReturn(200, Serialization.unmarshal(yaml, Map.class))
+        .always();
+  }
+
+  @Test
+  void recovery_readsItsJobAndTheBackups_andNoPodFromTheCache() {
+    StoreCluster cluster = cluster("now");
+    cluster.setStatus(
+        Serialization.unmarshal(
+            "---\n{clusterID: a1, highestRevision: 8, recovery: {member: demo-4, stage: Copying, formerClusterID: a1}}",
+            StoreClusterStatus.class));
+    String pods = "/api/v1/namespaces/default/pods?labelSelector=";
+    has(
+        pods + "kvorum.io%2Fcluster%3Ddemo",
+        "items: [{apiVersion: v1, kind: Pod, metadata: {name: demo-2, uid: p, labels: {kvorum.io/cluster-uid: now}}, spec: {}}]");
+    has(
+        "/apis/batch/v1/namespaces/default/jobs/demo-4-restore",
+        "metadata: {name: demo-4-restore, uid: j, labels: {kvorum.io/owner-uid: now}}");
+    has(
+        pods + "job-name%3Ddemo-4-restore",
+        """
+        items:
+          - apiVersion: v1
+            kind: Pod
+            metadata: {ownerReferences: [{uid: j}]}
+            status:
+              containerStatuses:
+                - name: ctl
+                  state: {terminated: {exitCode: 0, message: '{"revision": 7, "clusterID": "b2", "time": "t", "restoreSeconds": 1.5}'}}
+        """);
+    has(
+        "/apis/kvorum.io/v1alpha1/namespaces/default/storebackups",
+        """
+        items:
+          - {apiVersion: kvorum.io/v1alpha1, kind: StoreBackup, status: {clusterID: a1, revision: 9}}
+          - {apiVersion: kvorum.io/v1alpha1, kind: StoreBackup, status: {clusterID: other, revision: 99}}
+        """);
+
+    ObservedState seen = look(cluster);
+    assertThat(seen.rescue().job())
+        .isEqualTo(new RestoreJobState.Succeeded("j", new RestoredData("", 7, "t", "b2", 1.5)));
+    assertThat(seen.rescue().highestRevision()).isEqualTo(9);
+    assertThat(seen.leftovers().pods())
+        .containsExactly(new ObservedState.Stray("demo-2", "p", false));
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.kvorum.operator.plan.FakeKubernetes.Volume;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -82,12 +83,19 @@ final class FakeRescue {
     RestoreRecord restore = clusterRecord.bootstrapped() ? null : clusterRecord.origin().restore();
     Job job =
         jobs.get(recovery != null ? recovery.member() : restore != null ? restore.member() : "");
+    var nodes = new TreeMap<String, String>();
+    kubernetes.pods.forEach((name, pod) -> nodes.put(name, "node-" + pod.node));
+    var ready =
+        new TreeSet<>(recovery == null ? List.<String>of() : recovery.shortfall().lostNodes());
+    kubernetes.deadNodes.keySet().forEach(node -> ready.remove("node-" + node));
     return new RescueState(
         job == null ? new RestoreJobState.Absent() : job.state,
         recovery == null ? null : candidate(recovery),
         Set.copyOf(holds),
         acknowledged,
-        0);
+        0,
+        nodes,
+        ready);
   }
 
   private ObservedMember candidate(RecoveryRecord recovery) {

@@ -90,7 +90,9 @@ final class PlanScript {
         null,
         held == null ? Set.of() : Set.of(held.split(",", -1)),
         "",
-        0);
+        0,
+        Map.of(),
+        Set.of());
   }
 
   /// `replace=MEMBER` or `move=MEMBER`; `running` or `waiting`, with its age. Or `recover=MEMBER`.

@@ -51,6 +51,7 @@ final class PlannerGoldenTest {
         case "edit-restore" -> world.restoreFrom(command.args().getFirst());
         case "remove-restore" -> world.restoreFrom("");
         case "recover" -> world.askForRecovery(command.args().getFirst(), world.clusterId());
+        case "nodes-up" -> world.kubernetes.deadNodes.clear();
         case "fail-job" -> world.rescue.nextJobFails = true;
         case "acknowledge" -> world.rescue.acknowledged = world.clusterId();
         case "hold" -> world.rescue.holds.add(command.args().getFirst());

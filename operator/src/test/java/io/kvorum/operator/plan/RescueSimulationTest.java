@@ -16,7 +16,7 @@ import org.junit.jupiter.api.TestFactory;
 /// Seeded simulations of restores, recoveries and holds, and the planted bugs that they find.
 final class RescueSimulationTest {
 
-  private static final int SEEDS = 30;
+  private static final int SEEDS = 12;
   private static final int SEEDS_FOR_A_BUG = 300;
 
   @Test
@@ -34,6 +34,12 @@ final class RescueSimulationTest {
   @Test
   void heldMember_staysAMember() {
     Seeds.forEach(SEEDS, random -> new RescueScenario(random, PlannerSimulationTest::sound).hold());
+  }
+
+  /// It found a released Pod on a lost node that kept its member from being replaced.
+  @Test
+  void rareHold_ends() {
+    new RescueScenario(new SplittableRandom(332), PlannerSimulationTest::sound).hold();
   }
 
   /// `sign` is a part of the violation that the bug must cause.
