@@ -17,6 +17,7 @@ import io.kvorum.node.archive.save.Replayer;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Consumer;
 
 /// A modelled store and its archive in memory, with a clock that the test sets.
 final class ArchiveFixture {
@@ -25,7 +26,7 @@ final class ArchiveFixture {
   private static final long DELTA_BYTES = 150;
 
   /// A data directory is a backup file here.
-  private static final Replayer REPLAYER =
+  private final Replayer replayer =
       new Replayer() {
         @Override
         public void restore(Path backup, Path dataDirectory, long compactRevision) {
@@ -41,6 +42,7 @@ final class ArchiveFixture {
         @Override
         public void save(Path dataDirectory, Path backup) {
           ModelState.read(dataDirectory).write(backup);
+          afterSave.accept(backup);
         }
       };
 
@@ -56,6 +58,9 @@ final class ArchiveFixture {
   Instant now = Instant.parse("2027-01-01T00:00:00Z");
   final ModelStore store = new ModelStore(() -> now);
   final MemoryDestination destination = new MemoryDestination(() -> now);
+
+  /// Gets each file that a verification has saved from its data directory.
+  Consumer<Path> afterSave = _ -> {};
 
   private final Path folder;
 
@@ -78,7 +83,7 @@ final class ArchiveFixture {
       return switch (run) {
         case FULL -> archiver.saveFull(request);
         case DELTA -> archiver.saveChanges(request);
-        case VERIFY -> archiver.verify(request, REPLAYER);
+        case VERIFY -> archiver.verify(request, replayer);
       };
     }
   }

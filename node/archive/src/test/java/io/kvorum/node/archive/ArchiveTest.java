@@ -1,6 +1,7 @@
 package io.kvorum.node.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.kvorum.node.archive.ArchiveException.Reason;
@@ -102,6 +103,18 @@ final class ArchiveTest {
   }
 
   @Test
+  void wronglySavedFile_isNotUploadedAsVerified() {
+    List<BackupName> before = List.of(writeAnd(Run.FULL), writeAnd(Run.DELTA));
+    var other = new ModelStore(() -> fixture.now);
+    other.write(List.of("k"), "other", 0);
+    other.write(List.of("k"), "other", 0);
+    fixture.afterSave = other::saveSnapshot;
+    refusal(
+        () -> fixture.run(Run.VERIFY, ArchiveFixture.request("", "", KEEP_ONE)), Reason.INTERNAL);
+    assertThat(fixture.catalog().backups()).isEqualTo(before);
+  }
+
+  @Test
   void forkThatEndsWithTheSameChange_startsANewChain_andTheOldOneStays() {
     BackupRequest request = ArchiveFixture.request("", "", KEEP_ONE);
     fixture.store.write(List.of("a"), "old", 0);
@@ -158,13 +171,76 @@ final class ArchiveTest {
   @Test
   void orphan_isRemovedOnlyAfterADay() {
     BackupRequest request = ArchiveFixture.request("", "", KEEP_ONE);
-    BackupName orphan = writeAnd(Run.FULL);
+    fixture.run(Run.FULL);
+    BackupName orphan = fixture.run(Run.FULL).backup().backup();
     fixture.destination.objects.remove("c1/" + orphan.manifestObject());
     fixture.run(Run.FULL, request);
     assertThat(fixture.catalog().orphans()).containsExactly(orphan);
     fixture.now = fixture.now.plus(Duration.ofHours(25));
     fixture.run(Run.FULL, request);
     assertThat(fixture.destination.objects).as("data, manifest and number").hasSize(3);
+  }
+
+  @Test
+  void fullBackupWithoutASoundManifest_staysAsLongAsThePolicySays() {
+    BackupRequest request =
+        ArchiveFixture.request("", "", new RetentionPolicy(1, Duration.ZERO, 0, 0, 0, 3));
+    BackupName january = writeAnd(Run.FULL);
+    fixture.now = fixture.now.plus(Duration.ofDays(32));
+    BackupName february = writeAnd(Run.FULL);
+    fixture.now = fixture.now.plus(Duration.ofDays(32));
+    writeAnd(Run.FULL);
+    fixture.destination.objects.remove("c1/" + january.manifestObject());
+    alter(february.manifestObject());
+    for (int month = 3; month <= 6; month++) {
+      fixture.run(Run.FULL, request);
+      fixture.now = fixture.now.plus(Duration.ofDays(32));
+      Map<String, ?> left = fixture.catalog().objects();
+      assertThat(left.containsKey(january.dataObject())).isEqualTo(month < 4);
+      assertThat(left.containsKey(february.dataObject())).isEqualTo(month < 5);
+    }
+  }
+
+  @Test
+  void allManifestsRemoved_namesTheFile_andRestoresNoOtherCluster() {
+    BackupName full = writeAnd(Run.FULL);
+    Map<String, byte[]> before = Map.copyOf(fixture.destination.objects);
+    fixture.destination.objects.remove("c1/" + full.manifestObject());
+    assertThat(refusal(this::newest, Reason.DAMAGED)).endsWith(full.dataObject());
+    before.forEach(
+        (name, bytes) -> fixture.destination.objects.put("d" + name.substring(1), bytes));
+    refusal(this::newest, Reason.AMBIGUOUS_CLUSTER);
+  }
+
+  @Test
+  void newestManifestsRemoved_restoresAnOlderStateOnlyIfAsked() {
+    BackupName full = writeAnd(Run.FULL);
+    for (BackupName delta : List.of(writeAnd(Run.DELTA), writeAnd(Run.DELTA))) {
+      fixture.destination.objects.remove("c1/" + delta.manifestObject());
+    }
+    assertThat(refusal(this::newest, Reason.DAMAGED)).endsWith("(--backup " + full + ")");
+    assertThat(fixture.restore(new RestorePoint.Newest(), full.toString()).last()).isEqualTo(full);
+  }
+
+  @Test
+  void fullDestination_getsRoomFromAStricterPolicy() {
+    writeAnd(Run.FULL);
+    writeAnd(Run.FULL);
+    BackupName newest = writeAnd(Run.FULL);
+    fixture.destination.maxObjects = fixture.destination.objects.size();
+    BackupRequest request = ArchiveFixture.request("", "", KEEP_ONE);
+    assertThatThrownBy(() -> fixture.run(Run.FULL, request)).hasMessage("full");
+    assertThat(fixture.catalog().backups()).filteredOn(BackupName::isFull).containsExactly(newest);
+    assertThat(fixture.run(Run.FULL, request).warnings()).isEmpty();
+  }
+
+  @Test
+  void deleteAll_leavesAnothersFileThatHasNoManifest() {
+    BackupName foreign = writeAnd(Run.FULL);
+    fixture.destination.objects.remove("c1/" + foreign.manifestObject());
+    fixture.run(Run.FULL, ArchiveFixture.request("a", "", KEEP_ONE));
+    assertThat(new Pruner(fixture.catalog()).deleteAll("a")).isOne();
+    assertThat(fixture.catalog().orphans()).containsExactly(foreign);
   }
 
   @Test

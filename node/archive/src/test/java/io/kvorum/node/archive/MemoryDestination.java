@@ -29,6 +29,7 @@ final class MemoryDestination implements Destination {
   Runnable atCall = () -> {};
 
   int reads;
+  int maxObjects = Integer.MAX_VALUE;
 
   private final Map<String, Instant> modified = new HashMap<>();
   private final InstantSource clock;
@@ -45,6 +46,9 @@ final class MemoryDestination implements Destination {
   @Override
   public boolean create(String name, InputStream content) {
     atCall.run();
+    if (objects.size() >= maxObjects) {
+      throw new DestinationException(DestinationException.Kind.FULL, "full", null);
+    }
     try {
       byte[] bytes = content.readAllBytes();
       objects.putIfAbsent(name, bytes);
@@ -94,7 +98,7 @@ final class MemoryDestination implements Destination {
   }
 
   @Override
-  public void abortUploads(Duration olderThan) {}
+  public void abortUploads(String prefix, Duration olderThan) {}
 
   @Override
   public void close() {}

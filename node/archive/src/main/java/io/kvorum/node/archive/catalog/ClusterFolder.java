@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.UUID;
@@ -60,6 +61,11 @@ public record ClusterFolder(Destination destination, String clusterId) {
   /// Deletes an object, unless it is locked.
   public boolean delete(String object) {
     return destination.delete(clusterId + "/" + object);
+  }
+
+  /// Removes what killed writers left in this folder. Other programs may use the rest of a bucket.
+  public void abortUploads(Duration olderThan) {
+    destination.abortUploads(clusterId + "/", olderThan);
   }
 
   /// Takes the next free sequence number after `lastSequence`, then uploads the data, then the

@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -25,8 +26,8 @@ public final class ClusterSearch {
   public static Catalog find(Destination destination, String clusterId) {
     if (!clusterId.isEmpty()) {
       Catalog catalog = new ClusterFolder(destination, clusterId).list();
-      if (catalog.newest().isPresent()) {
-        return catalog;
+      if (newest(catalog).isPresent()) {
+        return requireManifest(catalog);
       }
     }
     List<Catalog> found = all(destination);
@@ -38,7 +39,7 @@ public final class ClusterSearch {
               .formatted(destination.uri("")));
     }
     if (clusterId.isEmpty() && found.size() == 1) {
-      return found.getFirst();
+      return requireManifest(found.getFirst());
     }
     throw new ArchiveException(
         clusterId.isEmpty() ? Reason.AMBIGUOUS_CLUSTER : Reason.NO_BACKUP,
@@ -47,6 +48,28 @@ public final class ClusterSearch {
                 destination.uri(""),
                 clusterId.isEmpty() ? "several clusters" : "no backup of cluster " + clusterId,
                 describe(found)));
+  }
+
+  /// A cluster that has lost its manifests still counts, or another would be restored in its place.
+  private static Optional<BackupName> newest(Catalog catalog) {
+    return catalog
+        .newest()
+        .or(() -> catalog.orphans().stream().filter(BackupName::isFull).max(BackupName.ORDER));
+  }
+
+  private static Catalog requireManifest(Catalog catalog) {
+    if (catalog.newest().isPresent()) {
+      return catalog;
+    }
+    BackupName full = newest(catalog).orElseThrow();
+    throw new ArchiveException(
+        Reason.DAMAGED,
+        ("%s is missing, and no other manifest is there. Put the manifests back from a copy, or"
+                + " restore revision %d from the file %s")
+            .formatted(
+                catalog.folder().uri(full.manifestObject()),
+                full.revision(),
+                catalog.folder().uri(full.dataObject())));
   }
 
   private static List<Catalog> all(Destination destination) {
@@ -59,7 +82,7 @@ public final class ClusterSearch {
     }
     return byCluster.entrySet().stream()
         .map(each -> new Catalog(new ClusterFolder(destination, each.getKey()), each.getValue()))
-        .filter(catalog -> catalog.newest().isPresent())
+        .filter(catalog -> newest(catalog).isPresent())
         .toList();
   }
 
@@ -72,6 +95,6 @@ public final class ClusterSearch {
   }
 
   private static Instant newestTime(Catalog catalog) {
-    return catalog.newest().orElseThrow().time();
+    return newest(catalog).orElseThrow().time();
   }
 }

@@ -36,8 +36,8 @@ public interface Destination extends AutoCloseable {
   /// @return false if the object is locked against deletion
   boolean delete(String name);
 
-  /// Removes the unfinished uploads that killed writers left more than `olderThan` ago.
-  void abortUploads(Duration olderThan);
+  /// Removes the unfinished uploads that killed writers left below a prefix, over `olderThan` ago.
+  void abortUploads(String prefix, Duration olderThan);
 
   @Override
   void close();

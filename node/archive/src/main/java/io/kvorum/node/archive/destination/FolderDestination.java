@@ -217,9 +217,9 @@ final class FolderDestination implements Destination {
   }
 
   @Override
-  public void abortUploads(Duration olderThan) {
+  public void abortUploads(String prefix, Duration olderThan) {
     Instant limit = Instant.now().minus(olderThan);
-    for (StoredObject file : files("")) {
+    for (StoredObject file : files(prefix)) {
       if (isNamed(file, UPLOAD) && file.modified().isBefore(limit)) {
         var _ = delete(file.name());
       }

@@ -143,17 +143,17 @@ final class S3Destination implements Destination {
 
   /// Looks at one page of uploads, which is up to 1,000. The next call finds the others.
   @Override
-  public void abortUploads(Duration olderThan) {
+  public void abortUploads(String prefix, Duration olderThan) {
     Instant limit = Instant.now().minus(olderThan);
     String folder = bucket.address().prefix();
     ListMultipartUploadsRequest request =
-        ListMultipartUploadsRequest.builder().bucket(bucket.name()).prefix(folder).build();
+        ListMultipartUploadsRequest.builder().bucket(bucket.name()).prefix(folder + prefix).build();
     ListMultipartUploadsResponse page =
         bucket
-            .attempts("list the uploads in", "")
+            .attempts("list the uploads in", prefix)
             .ask(() -> bucket.client().listMultipartUploads(request));
     for (MultipartUpload upload : page.uploads()) {
-      if (upload.key().startsWith(folder) && upload.initiated().isBefore(limit)) {
+      if (upload.key().startsWith(folder + prefix) && upload.initiated().isBefore(limit)) {
         String name = upload.key().substring(folder.length());
         var _ = bucket.attempts("abort the upload of", name).ask(() -> abort(upload));
       }

@@ -60,6 +60,9 @@ public final class Retrieval {
     ChainTarget target =
         new TargetSearch(catalog, downloads, refusals, warnings::add).find(point, backup);
     BackupName newest = catalog.newest().orElseThrow();
+    if (backup.isEmpty() && point instanceof RestorePoint.Newest) {
+      requireNoLaterBackup(newest);
+    }
     if (backup.isEmpty() && target.chain().number() != newest.chain()) {
       warnings.add(
           "revision %d comes from chain %d, which the store may not have continued"
@@ -82,6 +85,27 @@ public final class Retrieval {
                 Reason.NO_BACKUP,
                 "%s does not exist; `ctl backup list` shows the backups that do"
                     .formatted(catalog.folder().uri("manifests/" + text + ".json"))));
+  }
+
+  /// A delta is uploaded only after its predecessor's manifest. So one that starts beyond the
+  /// newest manifest is not the leftover of a killed run: manifests were removed.
+  private void requireNoLaterBackup(BackupName newest) {
+    Optional<BackupName> later =
+        catalog.orphans().stream()
+            .filter(name -> !name.isFull() && name.isAfter(newest))
+            .filter(
+                name -> name.chain() > newest.chain() || name.afterRevision() > newest.revision())
+            .max(BackupName.ORDER);
+    if (later.isPresent()) {
+      throw new ArchiveException(
+          Reason.DAMAGED,
+          ("%s is missing, and so are manifests before it. Put them back from a copy; without them,"
+                  + " the last backup has revision %d (--backup %s)")
+              .formatted(
+                  catalog.folder().uri(later.orElseThrow().manifestObject()),
+                  newest.revision(),
+                  newest));
+    }
   }
 
   private void warnOfLaterRun(BackupName newest) {

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Deletes backups. A manifest goes before its data, so a run that is killed leaves no backup that
 /// counts but cannot be read.
@@ -26,6 +27,7 @@ public record Pruner(Catalog catalog) {
   public void apply(RetentionPolicy policy, String owner) {
     // A full backup whose manifest is damaged must not count as kept.
     catalog.backups().stream().filter(BackupName::isFull).forEach(catalog::manifest);
+    Set<BackupName> spared = spared(policy, BackupName.tag(owner));
     var locked = new HashSet<BackupName>();
     // A locked delta keeps its base, so each one changes the plan.
     int lockedBefore;
@@ -34,13 +36,27 @@ public record Pruner(Catalog catalog) {
       var plan =
           new RetentionPlan(catalog.backups(), catalog::isSound, BackupName.tag(owner), policy);
       for (BackupName name : plan.deletions(locked)) {
-        if (!delete(name)) {
+        if (!spared.contains(name) && !delete(name)) {
           locked.add(name);
           break;
         }
       }
     } while (locked.size() > lockedBefore);
-    removeLeftovers(catalog.backups(), BackupName.tag(owner));
+    removeLeftovers(spared, BackupName.tag(owner));
+  }
+
+  /// The full backups that are damaged or have no manifest, but that the policy would keep if they
+  /// were sound. Such a file may still restore by itself.
+  private Set<BackupName> spared(RetentionPolicy policy, String ownerTag) {
+    var doubted = new HashSet<>(catalog.orphans());
+    catalog.backups().stream().filter(name -> !catalog.isSound(name)).forEach(doubted::add);
+    doubted.removeIf(name -> !name.isFull() || !catalog.objects().containsKey(name.dataObject()));
+    var all = new HashSet<>(catalog.backups());
+    all.addAll(doubted);
+    new RetentionPlan(List.copyOf(all), _ -> true, ownerTag, policy)
+        .deletions(Set.of())
+        .forEach(doubted::remove);
+    return doubted;
   }
 
   /// Deletes a backup, and the deltas that cannot be restored without it.
@@ -62,7 +78,7 @@ public record Pruner(Catalog catalog) {
     var kept = new HashSet<BackupName>();
     if (!owner.isEmpty()) {
       catalog.requireNoOtherOwner(owner);
-      catalog.backups().stream()
+      Stream.concat(catalog.backups().stream(), catalog.orphans().stream())
           .filter(name -> !name.ownerTag().equals(BackupName.tag(owner)))
           .forEach(kept::add);
       catalog.chains().forEach(chain -> chain.addWhatDeltasNeed(kept, _ -> true));
@@ -71,8 +87,12 @@ public record Pruner(Catalog catalog) {
     doomed.removeAll(kept);
     int deleted = deleteOrFail(doomed);
     for (String object : catalog.objects().keySet()) {
-      boolean isGone = Catalog.backupOf(object).filter(doomed::contains).isPresent();
-      if (!isGone && (kept.isEmpty() || object.startsWith(Catalog.OWNER))) {
+      Optional<BackupName> backup = Catalog.backupOf(object);
+      boolean isLeftover =
+          backup
+              .map(name -> !doomed.contains(name) && !kept.contains(name))
+              .orElse(kept.isEmpty() || object.startsWith(Catalog.OWNER));
+      if (isLeftover) {
         var _ = catalog.folder().delete(object);
       }
     }
@@ -110,7 +130,8 @@ public record Pruner(Catalog catalog) {
   /// An orphan may be an upload whose manifest is about to come, or a backup whose manifest
   /// somebody removed. So it must be old by the destination's own clock, and older by sequence
   /// number than all of the owner's full backups.
-  private void removeLeftovers(List<BackupName> left, String ownerTag) {
+  private void removeLeftovers(Set<BackupName> spared, String ownerTag) {
+    List<BackupName> left = catalog.backups();
     List<BackupName> fulls =
         left.stream()
             .filter(name -> name.isFull() && name.ownerTag().equals(ownerTag))
@@ -125,6 +146,7 @@ public record Pruner(Catalog catalog) {
     var leftovers = new ArrayList<String>();
     catalog.orphans().stream()
         .filter(name -> name.ownerTag().equals(ownerTag) && name.sequence() < oldest)
+        .filter(name -> !spared.contains(name))
         .forEach(name -> leftovers.add(name.dataObject()));
     for (String object : catalog.objects().keySet()) {
       long number = Catalog.number(object);
@@ -139,7 +161,7 @@ public record Pruner(Catalog catalog) {
         break;
       }
     }
-    catalog.folder().destination().abortUploads(ABANDONED);
+    catalog.folder().abortUploads(ABANDONED);
   }
 
   private Instant modified(String object) {

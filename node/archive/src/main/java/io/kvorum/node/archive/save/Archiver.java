@@ -60,7 +60,7 @@ public record Archiver(
             .finished(request.labels().id())
             .filter(counts)
             .map(finished -> new ChainWriter.Saved(finished, true, 0, "", List.of()))
-            .orElseGet(() -> step.apply(new ChainWriter(this, catalog, request)));
+            .orElseGet(() -> save(catalog, request, step));
     var warnings = new ArrayList<>(saved.warnings());
     if (request.holdBytes() > 0 && saved.holdFrom() > 0) {
       try {
@@ -69,17 +69,7 @@ public record Archiver(
         warnings.add("compaction will not wait for the next delta: " + e.text());
       }
     }
-    Catalog after = catalog;
-    if (!request.retention().equals(RetentionPolicy.KEEP_ALL)) {
-      try {
-        progress.accept("deleting old backups");
-        // Others may have written or deleted since the first listing.
-        after = folder.list();
-        new Pruner(after).apply(request.retention(), request.labels().owner());
-      } catch (ArchiveException | DestinationException e) {
-        warnings.add("retention did not finish: " + e.getMessage());
-      }
-    }
+    Catalog after = prune(catalog, request, warnings);
     return new BackupOutcome(
         saved.backup(),
         folder.uri(saved.backup().backup().dataObject()),
@@ -87,5 +77,35 @@ public record Archiver(
         saved.gap(),
         ArchiveSummary.of(after),
         warnings);
+  }
+
+  /// A full destination is pruned although the run fails. If retention waited for a success, a
+  /// stricter policy could never make room.
+  private ChainWriter.Saved save(
+      Catalog catalog, BackupRequest request, Function<ChainWriter, ChainWriter.Saved> step) {
+    try {
+      return step.apply(new ChainWriter(this, catalog, request));
+    } catch (DestinationException e) {
+      if (e.kind() == DestinationException.Kind.FULL) {
+        var _ = prune(catalog, request, new ArrayList<>());
+      }
+      throw e;
+    }
+  }
+
+  /// Applies retention, and returns what is left.
+  private Catalog prune(Catalog before, BackupRequest request, List<String> warnings) {
+    Catalog after = before;
+    if (!request.retention().equals(RetentionPolicy.KEEP_ALL)) {
+      try {
+        progress.accept("deleting old backups");
+        // Others may have written or deleted since the first listing.
+        after = before.folder().list();
+        new Pruner(after).apply(request.retention(), request.labels().owner());
+      } catch (ArchiveException | DestinationException e) {
+        warnings.add("retention did not finish: " + e.getMessage());
+      }
+    }
+    return after;
   }
 }

@@ -77,7 +77,7 @@ record ChainProof(ChainWriter writer, Replayer replayer) {
     // The composed file still has all that was compacted, and would grow with each proof.
     if (!replayed.retrieved().route().deltas().isEmpty()) {
       WorkFolder.remove(file);
-      replayer.save(replayed.dataDirectory(), file);
+      saveAndProve(replayed.dataDirectory(), file, live);
     }
     WorkFolder.remove(replayed.dataDirectory());
     BackupManifest.Contents contents = FullFile.read(file, Optional.empty()).contents();
@@ -99,6 +99,23 @@ record ChainProof(ChainWriter writer, Replayer replayer) {
             null,
             new BackupManifest.Proof(
                 newest.revision(), now.toString(), replayed.restoreSeconds(), live.hash())));
+  }
+
+  /// Saves a data directory, and restores the file in its place. Retention may delete the proved
+  /// backups in favour of this file, so it needs a proof of its own.
+  private void saveAndProve(Path dataDirectory, Path file, LiveStore.KvHash live) {
+    replayer.save(dataDirectory, file);
+    WorkFolder.remove(dataDirectory);
+    writer.archiver().progress().accept("restoring the new full backup");
+    replayer.restore(file, dataDirectory, live.compactRevision());
+    long hash = replayer.hash(dataDirectory).hash();
+    if (hash != live.hash()) {
+      throw new ArchiveException(
+          Reason.INTERNAL,
+          ("the backups restore hash %d, but the full backup made of them has %d and was not"
+                  + " uploaded; check the disk of --work-dir")
+              .formatted(live.hash(), hash));
+    }
   }
 
   private ArchiveException mismatch(

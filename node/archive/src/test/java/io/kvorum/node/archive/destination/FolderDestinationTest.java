@@ -83,7 +83,9 @@ final class FolderDestinationTest implements DestinationContract {
     Files.setLastModifiedTime(old, FileTime.from(Instant.EPOCH));
     Files.setLastModifiedTime(object, FileTime.from(Instant.EPOCH));
 
-    destination().abortUploads(Duration.ofDays(1));
+    destination().abortUploads("other/", Duration.ofDays(1));
+    assertThat(old).exists();
+    destination().abortUploads("", Duration.ofDays(1));
 
     assertThat(old).doesNotExist();
     assertThat(fresh).exists();

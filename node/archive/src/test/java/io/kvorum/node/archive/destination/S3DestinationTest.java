@@ -216,13 +216,15 @@ final class S3DestinationTest {
         .isInstanceOf(UncheckedIOException.class);
     List<S3Call> calls = record();
 
-    destination.abortUploads(Duration.ofHours(1));
-    assertThat(calls).extracting(S3Call::method).containsExactly("GET");
-
+    destination.abortUploads("", Duration.ofHours(1));
     // s3proxy says of every upload that it began just now.
-    destination.abortUploads(Duration.ofHours(-1));
-    destination.abortUploads(Duration.ofHours(-1));
-    assertThat(calls).extracting(S3Call::method).containsExactly("GET", "GET", "DELETE", "GET");
+    destination.abortUploads("other/", Duration.ofHours(-1));
+    assertThat(calls).extracting(S3Call::method).containsExactly("GET", "GET");
+
+    calls.clear();
+    destination.abortUploads("", Duration.ofHours(-1));
+    destination.abortUploads("", Duration.ofHours(-1));
+    assertThat(calls).extracting(S3Call::method).containsExactly("GET", "DELETE", "GET");
   }
 
   @Test

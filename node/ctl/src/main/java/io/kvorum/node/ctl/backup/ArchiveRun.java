@@ -83,6 +83,12 @@ final class ArchiveRun implements AutoCloseable {
       throw ArchiveFlags.invalid(e.text());
     } catch (IOException | RuntimeException e) {
       throw new ArchiveException(Reason.INTERNAL, e + " at " + origin(e), e);
+    } catch (OutOfMemoryError e) {
+      throw new ArchiveException(
+          Reason.INTERNAL,
+          "ctl needs more than its heap of %d MiB; raise the memory limit, of which it takes a quarter"
+              .formatted(Runtime.getRuntime().maxMemory() >> 20),
+          e);
     }
   }
 
