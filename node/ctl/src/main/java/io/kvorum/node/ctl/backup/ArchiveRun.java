@@ -86,7 +86,7 @@ final class ArchiveRun implements AutoCloseable {
     } catch (OutOfMemoryError e) {
       throw new ArchiveException(
           Reason.INTERNAL,
-          "ctl needs more than its heap of %d MiB; raise the memory limit, of which it takes a quarter"
+          "ctl needs more than %d MiB of heap, a quarter of its memory; raise the memory limit"
               .formatted(Runtime.getRuntime().maxMemory() >> 20),
           e);
     }
