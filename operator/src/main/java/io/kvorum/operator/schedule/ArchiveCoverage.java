@@ -24,10 +24,10 @@ public record ArchiveCoverage(
     return new ArchiveCoverage(clusterId, location, null, null);
   }
 
-  /// Adds a result. Only a delta can find a gap.
-  ArchiveCoverage with(BackupType type, StoreBackupStatus result) {
+  /// Adds a result. Any type of run can find a gap, but without deltas there is none.
+  ArchiveCoverage with(StoreBackupStatus result, boolean hasDeltas) {
     long revision = Objects.requireNonNullElse(result.revision(), 0L);
-    boolean broke = type != BackupType.FULL && newest != null && result.gap() != null;
+    boolean broke = hasDeltas && newest != null && result.gap() != null;
     Gap last = broke ? new Gap(revision, Objects.requireNonNull(result.gap())) : gap;
     // If nothing older is left at once, the backups were lost, and that must be seen.
     boolean aged =

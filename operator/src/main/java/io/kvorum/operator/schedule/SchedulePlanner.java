@@ -209,7 +209,7 @@ public final class SchedulePlanner {
     if (coverage.newest() == null) {
       turns.put(BackupType.VERIFY, served);
     }
-    coverage = coverage.with(hasDeltas() ? started.type() : BackupType.FULL, result);
+    coverage = coverage.with(result, hasDeltas());
     turns.put(started.type(), served);
     // Every run saves the newest revision, as a delta would.
     turns.put(BackupType.DELTA, served);

@@ -91,11 +91,13 @@ public final class ScheduleStatusBuilder {
     } else if (trouble.isPresent()) {
       conditions.add(Readiness.STALLED, trouble.get());
     } else if (newest != null) {
+      String warning = newest.warning() == null ? "" : "; " + newest.warning();
       conditions.add(
           Readiness.READY,
           new Finding(
               "BackedUp",
-              "revision %d is saved in %s".formatted(newest.revision(), coverage.location())));
+              "revision %d is saved in %s%s"
+                  .formatted(newest.revision(), coverage.location(), warning)));
     } else if (decision.memory().current() != null || decision.memory().fullOwedSince() != null) {
       conditions.add(
           Readiness.RECONCILING,

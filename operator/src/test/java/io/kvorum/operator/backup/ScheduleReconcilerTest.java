@@ -105,6 +105,22 @@ final class ScheduleReconcilerTest {
   }
 
   @Test
+  void gapAndWarning_ofAFullBackup_areShown() {
+    StoreBackupSchedule schedule = afterFirstBackup(UNVERIFIED);
+    world.later = Duration.ofDays(5 * 366);
+    world.reconcile();
+    assertThat(world.arguments()).doesNotContain("--delta=true");
+    world.end(
+        0,
+        """
+        {"clusterID": "c1", "revision": 9, "gap": "8.gz is missing", "warning": "retention did not finish"}
+        """);
+
+    assertThat(world.ready(schedule)).endsWith("; retention did not finish");
+    assertThat(world.warnings()).anyMatch(each -> each.matches("Gap: .*8.gz is missing"));
+  }
+
+  @Test
   void refusedStoreBackup_countsAsAFailure() {
     world.forbidden = "POST .*/storebackups";
     StoreBackupSchedule schedule = world.schedule("nightly", BUCKET);

@@ -132,6 +132,20 @@ final class ArchiveTest {
   }
 
   @Test
+  void fullBackup_afterTheHoldBroke_tellsOfTheGap() {
+    writeAnd(Run.FULL);
+    writeAnd(Run.DELTA);
+    write();
+    write();
+    write();
+    fixture.store.heldFrom = 0;
+    fixture.store.compactRevision = fixture.store.revision();
+    assertThat(fixture.run(Run.FULL).gap()).contains("compacted its history since revision 3");
+    write();
+    assertThat(fixture.run(Run.FULL).gap()).isEmpty();
+  }
+
+  @Test
   void hold_movesOnlyAfterTheManifest() {
     writeAnd(Run.FULL);
     fixture.destination.atCall =

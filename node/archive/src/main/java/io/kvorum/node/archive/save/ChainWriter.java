@@ -83,9 +83,14 @@ record ChainWriter(Archiver archiver, Catalog catalog, BackupRequest request) {
               before.starts().getFirst(),
               full.backup(),
               new BackupManifest.Labels(deltaOwner(), ""));
-      return across instanceof Extension.Done done
-          ? new Saved(full.backup(), true, done.last().backup().revision() + 1, "", List.of())
-          : full;
+      if (across instanceof Extension.Done done) {
+        return new Saved(full.backup(), true, done.last().backup().revision() + 1, "", List.of());
+      }
+      // The next delta will start at the full backup, so only this run can tell of the gap.
+      boolean isLost =
+          request.holdBytes() > 0 && lineage(before.newest()) == Lineage.Verdict.UNKNOWN;
+      String gap = isLost ? gap(Lineage.Verdict.UNKNOWN, before.newest()) : "";
+      return new Saved(full.backup(), true, full.holdFrom(), gap, List.of());
     } catch (ArchiveException | DestinationException e) {
       String warning = "the changes before the full backup are not saved yet: " + e.getMessage();
       return new Saved(full.backup(), true, 0, "", List.of(warning));
