@@ -36,7 +36,7 @@ final class BackupObjects {
   /// Only an object with `onDelete: Delete` has it.
   static final String FINALIZER = "kvorum.io/backups";
 
-  /// After this time a deleted object goes, and its data stays.
+  /// How long a deleted object waits for its last run, and then for the Job that deletes its data.
   private static final Duration CLEAN_UP_LIMIT = Duration.ofMinutes(10);
 
   private static final Logger LOG = LoggerFactory.getLogger(BackupObjects.class);
@@ -88,17 +88,20 @@ final class BackupObjects {
   /// @return whether the object may go
   boolean deleteData(HasMetadata deleted, CtlJob command, Instant now) {
     String name = CtlJob.name(deleted, "delete");
-    JobState state = new Jobs(client, deleted).state(name, now);
-    String late = isOverdue(deleted, now) ? "Job " + name + " did not finish in time" : "";
+    var jobs = new Jobs(client, deleted);
+    JobState state = jobs.state(name, now);
+    // The Job's own deadline bounds the wait, so it also runs after the operator was down.
     String failure =
         switch (state) {
-          case JobState.Succeeded _ -> "";
+          case JobState.Absent _ -> startAlone(deleted, name, command);
           case JobState.Failed failed -> failed.message();
-          case JobState.Waiting waiting -> late.isEmpty() ? "" : waiting.message();
-          case JobState.Running _ -> late;
-          case JobState.Absent _ -> late.isEmpty() ? startAlone(deleted, name, command) : late;
+          case JobState.Waiting waiting when waiting.stuck() && isOverdue(deleted, now) ->
+              waiting.message();
+          case JobState.Waiting _, JobState.Running _, JobState.Succeeded _ -> "";
         };
     if (!failure.isEmpty()) {
+      // A Job that ran later could delete the backups of a new schedule with the same name.
+      jobs.delete(name);
       String message = "the backups may be left; remove them with ctl backup delete: " + failure;
       LOG.warn(
           "{}/{}: {}",

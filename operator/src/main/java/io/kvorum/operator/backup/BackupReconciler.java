@@ -157,9 +157,12 @@ public final class BackupReconciler implements Reconciler<StoreBackup> {
     return saved;
   }
 
-  /// Deletes the Job of a success, whose Pod still holds its volumes, and the object after its TTL.
+  /// Deletes the object after its TTL. A Job goes at once if it has succeeded, because its Pod
+  /// still holds its volumes, or if it could run again.
   private Optional<Duration> expire(StoreBackup backup) {
-    if (BackupPhase.of(backup.getStatus()) == BackupPhase.SUCCEEDED) {
+    String reason = BackupConditions.finding(backup.getStatus().conditions(), "Ready").reason();
+    if (BackupPhase.of(backup.getStatus()) == BackupPhase.SUCCEEDED
+        || reason.equals(JobState.POD_LOST)) {
       new Jobs(client, backup).delete(BackupRules.jobName(backup));
     }
     Integer ttl = backup.getSpec().ttlSecondsAfterFinished();

@@ -14,6 +14,8 @@ import io.fabric8.kubernetes.api.model.PodStatus;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.batch.v1.JobCondition;
 import io.kvorum.operator.pods.JobPod;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -33,10 +35,20 @@ final class JobMapper {
   private static final Set<String> STARTING = Set.of("ContainerCreating", "PodInitializing");
   private static final Pattern REASON = Pattern.compile("[A-Z][A-Za-z]{0,63}");
 
+  /// A deletion that is this late waits for a node that does not answer.
+  private static final Duration DELETION_LIMIT = Duration.ofMinutes(2);
+
   private JobMapper() {}
 
+  /// Whether an object should have been gone long ago.
+  static boolean lingers(HasMetadata object, Instant now) {
+    String due = object.getMetadata().getDeletionTimestamp();
+    return due != null && now.isAfter(Instant.parse(due).plus(DELETION_LIMIT));
+  }
+
   /// Finds the state. `warning` gives the newest Warning about an object, or an empty text.
-  static JobState state(Job job, List<Pod> pods, Function<HasMetadata, String> warning) {
+  static JobState state(
+      Job job, List<Pod> pods, Instant now, Function<HasMetadata, String> warning) {
     List<Pod> newestFirst =
         pods.stream()
             .sorted(
@@ -53,14 +65,16 @@ final class JobMapper {
       return new JobState.Failed(
           "ResultLost", "the Pod of Job " + name + " was deleted before its result was read", true);
     }
-    Optional<JobCondition> failed = condition(job, "Failed");
+    // Kubernetes sets Failed only when all Pods have ended, which one on a lost node never does.
+    Optional<JobCondition> failed =
+        condition(job, "Failed").or(() -> condition(job, "FailureTarget"));
     if (failed.isPresent()) {
       return failure(job, failed.get(), newestFirst);
     }
     return newestFirst.stream()
         .filter(pod -> end(pod).isEmpty() && !"Failed".equals(status(pod).getPhase()))
         .findFirst()
-        .map(pod -> unfinished(name, pod, warning))
+        .map(pod -> lingers(pod, now) ? lost(pod) : unfinished(name, pod, warning))
         .orElseGet(() -> waiting(name, warning.apply(job)));
   }
 
@@ -120,6 +134,15 @@ final class JobMapper {
             .orElseGet(failed::getMessage);
     return new JobState.Failed(
         "JobFailed", "Job %s failed: %s; see kubectl describe job %1$s".formatted(name, why), true);
+  }
+
+  /// A Job with a `podFailurePolicy` does not replace a Pod that is still terminating.
+  private static JobState lost(Pod pod) {
+    return new JobState.Failed(
+        JobState.POD_LOST,
+        "Pod %s was deleted but does not end; check its node"
+            .formatted(pod.getMetadata().getName()),
+        true);
   }
 
   private static JobState unfinished(String job, Pod pod, Function<HasMetadata, String> warning) {

@@ -5,6 +5,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 /// How far a Job has come. A reason is one word, as in a condition.
 public sealed interface JobState {
 
+  /// The reason of a failure after which Kubernetes may still run the Job again.
+  String POD_LOST = "PodLost";
+
   /// No Job has the name.
   record Absent() implements JobState {}
 

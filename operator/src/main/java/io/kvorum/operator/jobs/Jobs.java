@@ -45,6 +45,12 @@ public final class Jobs {
           "Job %s exists and was not made for this %s; delete it".formatted(name, owner.getKind()),
           true);
     }
+    if (JobMapper.lingers(job, now)) {
+      return new JobState.Waiting(
+          "JobCannotStart",
+          "the previous Job " + name + " was deleted but does not end; check the node of its Pod",
+          true);
+    }
     if (job.isMarkedForDeletion()) {
       return new JobState.Waiting(
           "JobStarting", "the previous Job " + name + " is being deleted", false);
@@ -53,7 +59,7 @@ public final class Jobs {
         client.pods().inNamespace(namespace).withLabel("job-name", name).list().getItems().stream()
             .filter(pod -> pod.hasOwnerReferenceFor(job))
             .toList();
-    return JobMapper.state(job, pods, object -> warning(object, now));
+    return JobMapper.state(job, pods, now, object -> warning(object, now));
   }
 
   /// Creates a Job. It is fine if the name exists: [#state] tells whose it is.

@@ -2,6 +2,7 @@ package io.kvorum.operator.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.ContainerStateBuilder;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.batch.v1.JobBuilder;
@@ -192,7 +193,7 @@ final class BackupReconcilerTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"deleted", "forbidden", "overdue"})
+  @ValueSource(strings = {"deleted", "deleted late", "forbidden", "stuck"})
   void onDelete_deletesTheData_orGivesUp(String outcome) {
     StoreCluster cluster = world.cluster("");
     StoreBackup backup = world.backup("once", BUCKET + ", onDelete: Delete");
@@ -201,17 +202,22 @@ final class BackupReconcilerTest {
     world.client.resource(cluster).delete();
     world.forbidden = outcome.equals("forbidden") ? "POST .*/jobs" : "";
     world.client.resource(backup).delete();
+    world.later = Duration.ofHours(outcome.equals("deleted late") ? 1 : 0);
     world.reconcile();
-    if (outcome.equals("deleted")) {
+    if (outcome.startsWith("deleted")) {
       assertThat(world.arguments())
           .startsWith("backup", "delete", "s3://safe", "--cluster-id=c1", "--name=7-a");
       world.end(0, "{}");
-    } else if (outcome.equals("overdue")) {
+    } else if (outcome.equals("stuck")) {
       world.later = Duration.ofHours(1);
-      world.reconcile();
+      world.showPod(
+          new ContainerStateBuilder()
+              .withNewWaiting("no keys", "CreateContainerConfigError")
+              .build());
+      assertThat(world.list(Job.class)).as("nothing is deleted later").isEmpty();
     }
 
     assertThat(world.list(StoreBackup.class)).isEmpty();
-    assertThat(world.warnings()).hasSize(outcome.equals("deleted") ? 0 : 1);
+    assertThat(world.warnings()).hasSize(outcome.startsWith("deleted") ? 0 : 1);
   }
 }

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -31,6 +33,7 @@ final class JobMapperTest {
           ``       | terminated: {exitCode: 137}                                  | ``         | JobStarting
           Failed   | terminated: {exitCode: 137}                                  | ``         | exit code 137
           Failed   | terminated: {exitCode: 137, reason: OOMKilled}               | ``         | OutOfMemory
+          FailureTarget | running: {}                                             | ``         | JobFailed
           Complete | ``                                                           | ``         | ResultLost
           """)
   void state(String condition, String container, String warning, String expected) {
@@ -46,8 +49,31 @@ final class JobMapperTest {
             Pod.class);
 
     assertThat(
-            JobMapper.state(job, container.isEmpty() ? List.of() : List.of(pod), _ -> warning)
+            JobMapper.state(
+                    job,
+                    container.isEmpty() ? List.of() : List.of(pod),
+                    Instant.EPOCH,
+                    _ -> warning)
                 .toString())
         .contains(expected);
+  }
+
+  @Test
+  void podOnALostNode_failsTheJob() {
+    Instant due = Instant.parse("2027-01-01T00:00:00Z");
+    Job job = Serialization.unmarshal("metadata: {name: j}", Job.class);
+    List<Pod> pods =
+        List.of(
+            Serialization.unmarshal(
+                """
+                metadata: {name: p, deletionTimestamp: '%s'}
+                status: {containerStatuses: [{name: ctl, state: {running: {}}}]}
+                """
+                    .formatted(due),
+                Pod.class));
+
+    assertThat(JobMapper.state(job, pods, due, _ -> "")).isEqualTo(new JobState.Running());
+    assertThat(JobMapper.state(job, pods, due.plusSeconds(600), _ -> "").toString())
+        .contains("PodLost");
   }
 }
