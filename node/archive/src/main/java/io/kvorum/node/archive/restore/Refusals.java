@@ -5,6 +5,7 @@ import io.kvorum.node.archive.ArchiveException.Reason;
 import io.kvorum.node.archive.catalog.BackupChain;
 import io.kvorum.node.archive.catalog.BackupName;
 import io.kvorum.node.archive.catalog.Catalog;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -18,8 +19,19 @@ record Refusals(Catalog catalog, Downloads downloads) {
   ArchiveException of(ChainTarget target) {
     return target
         .plannedRoute()
-        .map(route -> damaged(target.chain(), target.revision(), damage(route.all())))
+        .map(route -> damaged(target.chain(), target.revision(), obstacles(route, target)))
         .orElseGet(() -> uncovered(target.chain(), target.revision()));
+  }
+
+  /// The damage on the planned route first, then that which blocks the way from an older backup.
+  private String obstacles(BackupChain.Route planned, ChainTarget target) {
+    var backups = new ArrayList<>(planned.all());
+    for (BackupName name : target.chain().backups().reversed()) {
+      if (planned.base().isAfter(name)) {
+        backups.add(name);
+      }
+    }
+    return damage(backups);
   }
 
   ArchiveException damaged(BackupChain chain, BackupName backup) {
