@@ -1315,6 +1315,9 @@ spec:
                         description: Time at which the store had that revision, if
                           it is known.
                         type: string
+                      warning:
+                        description: Why the data may not be what was expected.
+                        type: string
                     type: object
                   formerClusterID:
                     description: Cluster ID before the recovery.
@@ -1478,6 +1481,9 @@ spec:
                         description: Time at which the store had that revision, if
                           it is known.
                         type: string
+                      warning:
+                        description: Why the data may not be what was expected.
+                        type: string
                     type: object
                   formerClusterID:
                     description: Cluster ID before the recovery.
@@ -1544,6 +1550,9 @@ spec:
                       time:
                         description: Time at which the store had that revision, if
                           it is known.
+                        type: string
+                      warning:
+                        description: Why the data may not be what was expected.
                         type: string
                     type: object
                   failure:

@@ -37,5 +37,7 @@ public record RestoreStatus(
       @JsonPropertyDescription("Time at which the store had that revision, if it is known.")
           @Nullable String time,
       @JsonPropertyDescription("ID of the new cluster, in hexadecimal.") @Nullable String clusterID,
-      @JsonPropertyDescription("Seconds that the restore took.") @Nullable Double seconds) {}
+      @JsonPropertyDescription("Seconds that the restore took.") @Nullable Double seconds,
+      @JsonPropertyDescription("Why the data may not be what was expected.")
+          @Nullable String warning) {}
 }

@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.EventBuilder;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kvorum.crds.RestoreStatus;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.operator.plan.Step;
@@ -13,6 +14,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +59,18 @@ public final class EventRecorder {
         .filter(trouble -> !before.contains(trouble.getReason()) && told.add(trouble.getReason()))
         .forEach(
             trouble -> write(event(cluster, "Warning", trouble.getReason(), trouble.getMessage())));
+    String warning = restoreWarning(now);
+    if (!warning.isEmpty() && !warning.equals(restoreWarning(cluster.getStatus()))) {
+      write(event(cluster, "Warning", "RestoredWithWarning", warning));
+    }
+  }
+
+  private static String restoreWarning(@Nullable StoreClusterStatus status) {
+    return Optional.ofNullable(status)
+        .map(StoreClusterStatus::restore)
+        .map(RestoreStatus::data)
+        .map(RestoreStatus.Data::warning)
+        .orElse("");
   }
 
   private static Stream<Condition> troubles(@Nullable StoreClusterStatus status) {

@@ -35,6 +35,8 @@ record RecoveryView(
   @JsonInclude(JsonInclude.Include.NON_NULL)
   record Survivor(String member, @Nullable Content content, @Nullable String problem) {
 
+    static final String GONE = "its volume is gone";
+
     static Survivor of(String member, JsonNode result) {
       return new Survivor(
           member,
@@ -151,6 +153,9 @@ record RecoveryView(
             .formatted(
                 best.filter(_ -> kept >= saved).map(Survivor::member).orElse("The newest backup"),
                 Math.max(kept, saved)));
+    volumes.stream()
+        .filter(each -> each.content() == null && !Survivor.GONE.equals(each.problem()))
+        .forEach(each -> lines.add(each.member() + " was not read, and may hold more."));
     if (number(status.highestRevision()) > Math.max(kept, saved)) {
       lines.add("The operator has seen revision %d.".formatted(status.highestRevision()));
     }

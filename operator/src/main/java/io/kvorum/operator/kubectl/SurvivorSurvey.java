@@ -52,7 +52,7 @@ final class SurvivorSurvey {
       throw new PluginException("a recovery needs ctl, which upstream etcd's image lacks");
     }
     for (var member : StatusView.members(cluster.getStatus())) {
-      unreadable(StatusView.cell(member.name()), "its volume is gone");
+      unreadable(StatusView.cell(member.name()), Survivor.GONE);
     }
     try {
       List<Pod> pods = api.objects(Pod.class, cluster);

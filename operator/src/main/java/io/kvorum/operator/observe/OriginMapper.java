@@ -53,7 +53,8 @@ public final class OriginMapper {
             requireNonNullElse(status.revision(), 0L),
             orEmpty(status.time()),
             orEmpty(status.clusterID()),
-            requireNonNullElse(status.seconds(), 0.0));
+            requireNonNullElse(status.seconds(), 0.0),
+            orEmpty(status.warning()));
   }
 
   private static @Nullable RecoveryRecord recovery(@Nullable RecoveryStatus status) {
@@ -134,7 +135,8 @@ public final class OriginMapper {
             data.revision(),
             data.time().isEmpty() ? null : data.time(),
             data.clusterId(),
-            data.seconds());
+            data.seconds(),
+            data.warning().isEmpty() ? null : data.warning());
   }
 
   private static String orEmpty(@Nullable String field) {

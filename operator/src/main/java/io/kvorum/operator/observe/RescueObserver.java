@@ -133,7 +133,8 @@ final class RescueObserver {
         result.path("revision").asLong(),
         result.path("time").asText(),
         result.path("clusterID").asText(),
-        result.path("restoreSeconds").asDouble());
+        result.path("restoreSeconds").asDouble(),
+        result.path("warning").asText());
   }
 
   private long remember(StoreCluster cluster, String id, Collection<StatusOutcome> statuses) {

@@ -37,7 +37,9 @@ final class OperationRules {
 
   private static Progress progress(Situation s, OperationRequest request) {
     if (s.desired().replicas() == 0) {
-      return failed(request, "Hibernated", "the cluster is hibernated: spec.replicas is 0");
+      return RecoveryRequests.completed(s, request)
+          .orElseGet(
+              () -> failed(request, "Hibernated", "the cluster is hibernated: spec.replicas is 0"));
     }
     if (s.desired().paused()) {
       return request.runs()

@@ -23,7 +23,9 @@ final class RecoveryRequests {
         .filter(request -> request.type() == OperationRequest.Type.RECOVER_QUORUM)
         .filter(request ->
             recovery == null
-                ? !isOf(s.origin().lastRecovery(), request) && refusal(s, request).isEmpty()
+                ? !isOf(s.origin().lastRecovery(), request)
+                    && refusal(s, request).isEmpty()
+                    && delay(s, request).isEmpty()
                 : isOf(recovery, request))
         .findFirst();
   }
@@ -59,6 +61,10 @@ final class RecoveryRequests {
     Optional<Refusal> refusal = refusal(s, request);
     if (refusal.isPresent()) {
       return failed(request, refusal.get());
+    }
+    Optional<String> delay = recovery == null ? delay(s, request) : Optional.empty();
+    if (delay.isPresent()) {
+      return request.progress().to(Phase.WAITING, "QuorumStarts", delay.get());
     }
     boolean mustWait =
         recovery != null
@@ -102,6 +108,40 @@ final class RecoveryRequests {
               .formatted(request.confirmedClusterId(), s.naming().cluster()));
     }
     return quorum(s).or(() -> unusable(s, request.member())).or(() -> endangeredVolume(s));
+  }
+
+  /// Why the recovery must not begin yet. Members that are starting may bring the quorum back, and
+  /// then nothing is lost. Otherwise they soon show their trouble.
+  private static Optional<String> delay(Situation s, OperationRequest request) {
+    List<ObservedMember> starting = voters(s).stream().filter(m -> isStarting(s, m)).toList();
+    return request.runs() || starting.size() < shortfall(s).voters()
+        ? Optional.empty()
+        : Optional.of(
+            ("members that are starting may bring the quorum back: %s; hold those that never"
+                    + " will, with kubectl kvorum hold")
+                .formatted(names(starting)));
+  }
+
+  /// One restart is normal, because a node that comes back restarts its containers.
+  private static boolean isStarting(Situation s, ObservedMember member) {
+    if (member.answers() || member.isReady() || s.isHeld(member) || !DataSafety.hasData(member)) {
+      return false;
+    }
+    return switch (member.pod()) {
+      case PodState.Absent() -> s.observed().refused().equals(ObservedState.Refused.NOTHING);
+      case PodState.Present pod when pod.terminating() || pod.trouble() != PodState.Trouble.NONE ->
+          false;
+      case PodState.Present pod when pod.phase() == PodState.Phase.PENDING ->
+          pod.node().mayBeReady() || pod.node() == PodState.NodeState.UNBOUND;
+      case PodState.Present pod -> pod.node() == PodState.NodeState.READY && pod.restarts() <= 1;
+    };
+  }
+
+  /// The end of a request when the cluster hibernates, if its recovery can no longer be undone.
+  static Optional<Progress> completed(Situation s, OperationRequest request) {
+    return Optional.ofNullable(s.origin().committedRecovery())
+        .filter(recovery -> isOf(recovery, request))
+        .map(recovery -> request.progress().to(Phase.SUCCEEDED, "Succeeded", recovery.loss()));
   }
 
   /// The evidence that the cluster has a quorum, or is about to have one.
@@ -187,7 +227,8 @@ final class RecoveryRequests {
   /// A recovery stops every Pod, and must not destroy a sound copy by that.
   static Optional<Refusal> endangeredVolume(Situation s) {
     return s.observed().members().stream()
-        .filter(member -> member.answers() && DataSafety.losesVolumeWithPod(member))
+        .filter(member -> member.answers() || member.isHeld())
+        .filter(DataSafety::losesVolumeWithPod)
         .findFirst()
         .flatMap(member ->
             refuse(

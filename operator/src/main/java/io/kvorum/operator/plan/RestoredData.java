@@ -6,5 +6,6 @@ package io.kvorum.operator.plan;
 /// @param revision the revision of the source, before it was raised
 /// @param time the time of that revision; empty if the source does not record it
 /// @param clusterId the ID of the new cluster
+/// @param warning why the data may not be what was expected, or empty
 public record RestoredData(
-    String source, long revision, String time, String clusterId, double seconds) {}
+    String source, long revision, String time, String clusterId, double seconds, String warning) {}

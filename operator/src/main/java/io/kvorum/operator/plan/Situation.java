@@ -256,9 +256,12 @@ final class Situation {
     return observed.clusterRecord();
   }
 
-  /// Whether the ConfigMap shows that the existing objects belong to a bootstrapped cluster, even
-  /// if the status was lost. The ConfigMap says `existing` only after a bootstrap.
+  /// Whether the existing objects belong to a bootstrapped cluster, even if the status was lost.
+  /// Only after a bootstrap does the ConfigMap say `existing`, or a member join.
   boolean wasFormedBefore() {
+    if (observed.members().stream().anyMatch(member -> !member.seed())) {
+      return true;
+    }
     boolean anythingIsLeft =
         !observed.members().isEmpty()
             || !observed.leftovers().volumes().isEmpty()

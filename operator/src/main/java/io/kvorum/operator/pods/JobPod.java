@@ -45,10 +45,14 @@ public final class JobPod {
 
   /// A Pod with one container, and without arguments or volumes.
   public PodSpec spec() {
-    PodSpec member = PodTemplate.unpatched(settings);
-    Container store = member.getContainers().getFirst();
+    PodSpec own = PodTemplate.unpatched(settings);
+    Container store = own.getContainers().getFirst();
+    // A Job may bind a member's volume and write its files, so it needs the same nodes and user.
+    PodSpec member =
+        Objects.requireNonNullElse(PodPatch.of(own, settings.podTemplate().spec()).spec(), own);
     // The members' anti-affinity would keep the Job off the very nodes that have their volumes.
-    NodeAffinity nodes = member.getAffinity().getNodeAffinity();
+    NodeAffinity nodes =
+        member.getAffinity() == null ? null : member.getAffinity().getNodeAffinity();
     return new PodSpecBuilder()
         .withRestartPolicy("Never")
         .withServiceAccountName(job.serviceAccountName())
@@ -100,6 +104,9 @@ public final class JobPod {
     }
     if (settings.podTemplate().securityContext() != null) {
       fields.add("the StoreCluster's spec.podTemplate.securityContext");
+    }
+    if (settings.podTemplate().spec() != null) {
+      fields.add("the StoreCluster's spec.podTemplate.spec");
     }
     String refusal = settings.policy().refusalOfFields(fields);
     return refusal.isEmpty() ? settings.policy().refusalOfImages(spec()) : refusal;

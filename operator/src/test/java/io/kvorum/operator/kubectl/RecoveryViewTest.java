@@ -77,6 +77,12 @@ final class RecoveryViewTest {
   }
 
   @Test
+  void unreadVolume_mayHoldMore() {
+    assertThat(text(ID, volume("demo-1", ID, 7, 49_000), new Survivor("demo-2", null, "too slow")))
+        .contains("demo-2 was not read, and may hold more");
+  }
+
+  @Test
   void backup_mayHoldMoreThanTheSurvivor() {
     assertThat(text(ID, volume("demo-1", ID, 7, 100)))
         .contains("The newest backup holds most: revision 48000");

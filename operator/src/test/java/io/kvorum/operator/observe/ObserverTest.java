@@ -137,7 +137,7 @@ final class ObserverTest {
             status:
               containerStatuses:
                 - name: ctl
-                  state: {terminated: {exitCode: 0, message: '{"revision": 7, "clusterID": "b2", "time": "t", "restoreSeconds": 1.5}'}}
+                  state: {terminated: {exitCode: 0, message: '{"revision": 7, "clusterID": "b2", "time": "t", "restoreSeconds": 1.5, "warning": "w"}'}}
         """);
     has(
         "/apis/kvorum.io/v1alpha1/namespaces/default/storebackups",
@@ -149,7 +149,8 @@ final class ObserverTest {
 
     ObservedState seen = look(cluster);
     assertThat(seen.rescue().job())
-        .isEqualTo(new RestoreJobState.Succeeded("j", new RestoredData("", 7, "t", "b2", 1.5)));
+        .isEqualTo(
+            new RestoreJobState.Succeeded("j", new RestoredData("", 7, "t", "b2", 1.5, "w")));
     assertThat(seen.rescue().highestRevision()).isEqualTo(9);
     assertThat(seen.leftovers().pods())
         .containsExactly(new ObservedState.Stray("demo-2", "p", false));

@@ -176,7 +176,7 @@ final class FakeRescue {
       return new RestoreJobState.Failed(job.uid, "DataDirNotEmpty", "it holds another restore");
     }
     return new RestoreJobState.Succeeded(
-        job.uid, new RestoredData(job.source, 42, "", "c-" + job.step.member(), 1));
+        job.uid, new RestoredData(job.source, 42, "", "c-" + job.step.member(), 1, ""));
   }
 
   private boolean canMount(@Nullable Volume volume) {

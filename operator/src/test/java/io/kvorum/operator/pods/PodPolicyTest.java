@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.kvorum.crds.BackupJobSpec;
 import io.kvorum.crds.StoreClusterSpec;
 import io.kvorum.operator.plan.Naming;
 import io.kvorum.operator.plan.PodState;
@@ -31,6 +32,18 @@ final class PodPolicyTest {
         settings,
         new Step.CreatePod(
             "demo-1", Step.StartsAs.EXISTING, List.of(), Scheme.HTTPS, PodState.Role.VOTER, ""));
+  }
+
+  @Test
+  void job_followsThePatchOfTheMembers_unlessOverridesAreForbidden() {
+    String patch =
+        "podTemplate: {spec: {nodeSelector: {pool: db}, securityContext: {runAsUser: 7}, affinity: null}}";
+    var job = new JobPod(settings(FEW_IMAGES, patch), BackupJobSpec.DEFAULT);
+    assertThat(job.spec().getNodeSelector()).containsEntry("pool", "db");
+    assertThat(job.spec().getSecurityContext().getRunAsUser()).isEqualTo(7);
+    var strict = new PodPolicy("mirror/store", List.of(), false);
+    assertThat(new JobPod(settings(strict, patch), BackupJobSpec.DEFAULT).refusal(false))
+        .contains("spec.podTemplate.spec");
   }
 
   @ParameterizedTest
