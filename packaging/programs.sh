@@ -30,7 +30,8 @@ node_flags=(
     -XX:MinRAMPercentage=25 -XX:+UseCompressedOops -Dkvorum.heap-growth=64 -XX:MaxHeapFreeRatio=50 -XX:-ShrinkHeapInSteps)
 # glibc keeps the memory that RocksDB has freed until it is trimmed.
 [[ $OSTYPE != linux-gnu* ]] || node_flags+=(-XX:TrimNativeHeapInterval=10000)
-ctl_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Dio.netty.jfr.enabled=false
+# A short command never reaches C2. Backups need it for SHA-256 and TLS.
+ctl_flags=(-XX:+UseSerialGC -XX:Tier0InvokeNotifyFreqLog=10 -Dio.netty.jfr.enabled=false
   -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
 # The operator and localkube must leave the CPU to the members, so they compile late and collect rarely.
 # The operator's heap starts small and may grow to half of the container's limit.
@@ -38,7 +39,8 @@ operator_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFr
   -XX:MaxRAMPercentage=50 -XX:+UseCompressedOops)
 localkube_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Xmn32m -Xmx512m
   -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote)
-kubectl_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Xmn32m -XX:-UsePerfData
+kube# A short command never reaches C2. Backups need it for SHA-256 and TLS.
+ctl_flags=(-XX:+UseSerialGC -XX:Tier0InvokeNotifyFreqLog=10 -Xmn32m -XX:-UsePerfData
   -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 -XX:-BytecodeVerificationRemote)
 sim_flags=(-XX:+UseSerialGC)
 bench_flags=(-XX:+UseSerialGC)
