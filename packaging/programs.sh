@@ -39,8 +39,7 @@ operator_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFr
   -XX:MaxRAMPercentage=50 -XX:+UseCompressedOops)
 localkube_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Xmn32m -Xmx512m
   -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote)
-kube# A short command never reaches C2. Backups need it for SHA-256 and TLS.
-ctl_flags=(-XX:+UseSerialGC -XX:Tier0InvokeNotifyFreqLog=10 -Xmn32m -XX:-UsePerfData
+kubectl_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:Tier0InvokeNotifyFreqLog=10 -Xmn32m -XX:-UsePerfData
   -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0 -XX:-BytecodeVerificationRemote)
 sim_flags=(-XX:+UseSerialGC)
 bench_flags=(-XX:+UseSerialGC)
