@@ -115,7 +115,8 @@ record EventRead(ReadView view, EventQuery query) {
   }
 
   /// The version that a put wrote: the live one, or one that has been overwritten since.
-  static StoredVersion value(KvStore.Reader reader, HistoryRow row, byte @Nullable [] liveRow) {
+  private static StoredVersion value(
+      KvStore.Reader reader, HistoryRow row, byte @Nullable [] liveRow) {
     if (liveRow != null) {
       StoredVersion live = Rows.live(liveRow);
       if (live.isAt(row.main(), row.sub())) {

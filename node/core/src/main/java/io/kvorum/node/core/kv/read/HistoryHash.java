@@ -1,18 +1,12 @@
 package io.kvorum.node.core.kv.read;
 
 import io.kvorum.node.core.kv.codec.ByteWriter;
+import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.model.KeyValue;
-import io.kvorum.node.core.kv.store.HistoryRow;
-import io.kvorum.node.core.kv.store.KvStore;
-import io.kvorum.node.core.kv.store.KvStore.Space;
-import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.zip.CRC32C;
-import org.jspecify.annotations.Nullable;
 
 /// The checksum of all retained versions in revision order. It covers the same bytes as etcd's
 /// HashKV: revision keys and serialized `mvccpb.KeyValue`s.
@@ -41,60 +35,35 @@ record HistoryHash(ReadView view, long upTo, long visibleAt) {
   private int compute() {
     var hash = new CRC32C();
     hash.update(BUCKET);
-    List<HistoryRow> page = new ArrayList<>(KvStore.Reader.KEYS_AT_ONCE);
-    byte[] to = Rows.historyKey(upTo + 1, 0);
-    try (KvStore.Cursor history = view.reader().cursor(Space.HISTORY, Rows.NOTHING, to)) {
-      while (history.next()) {
-        page.add(Rows.history(history.key(), history.value()));
-        if (page.size() == KvStore.Reader.KEYS_AT_ONCE) {
-          add(hash, page);
-          page.clear();
-        }
+    try (HistoryWalk walk = view.history()) {
+      while (walk.nextIntact() && walk.main() <= upTo) {
+        add(hash, walk.change(), walk.isLive());
       }
     }
-    add(hash, page);
     return (int) hash.getValue();
   }
 
-  private void add(CRC32C hash, List<HistoryRow> page) {
-    List<byte[]> keys = page.stream().map(row -> row.key().array()).toList();
-    List<byte @Nullable []> live = view.reader().multiGet(Space.LIVE, keys);
-    for (int i = 0; i < page.size(); i++) {
-      HistoryRow row = page.get(i);
-      boolean compacted = row.main() <= view.compactRevision();
-      if (row.kind() == HistoryRow.Kind.DELETE) {
-        if (!compacted) {
-          hash.update(revisionKey(row).u8('t').toArray());
-          hash.update(new ByteWriter(row.key().length()).u8(0x0A).bytes(row.key()).toArray());
-        }
-        continue;
+  private void add(CRC32C hash, HistoryWalk.Change change, boolean isLive) {
+    Bytes key = change.current().key();
+    boolean compacted = change.main() <= view.compactRevision();
+    if (change.isDeletion()) {
+      if (!compacted) {
+        hash.update(revisionKey(change).u8('t').toArray());
+        hash.update(new ByteWriter(key.length()).u8(0x0A).bytes(key).toArray());
       }
-      StoredVersion stored = stored(row, live.get(i), compacted);
-      if (stored != null) {
-        hash.update(revisionKey(row).toArray());
-        hash.update(serialized(stored.of(row.key())));
-      }
+    } else if (!compacted || isLive || isVisible(change)) {
+      hash.update(revisionKey(change).toArray());
+      hash.update(serialized(change.current()));
     }
   }
 
-  /// The version that the row wrote; null if a compaction has removed it or will.
-  private @Nullable StoredVersion stored(
-      HistoryRow row, byte @Nullable [] liveRow, boolean compacted) {
-    StoredVersion live = liveRow == null ? null : Rows.live(liveRow);
-    if (live != null && live.isAt(row.main(), row.sub())) {
-      return live;
-    }
-    if (compacted) {
-      StoredVersion newest = view.past(visibleAt).get(row.key());
-      return newest != null && newest.isAt(row.main(), row.sub()) ? newest : null;
-    }
-    byte[] version =
-        view.reader().get(Space.VERSIONS, Rows.versionKey(row.key(), row.main(), row.sub()));
-    return version == null ? null : Rows.version(version, row.main(), row.sub());
+  private boolean isVisible(HistoryWalk.Change change) {
+    StoredVersion newest = view.past(visibleAt).get(change.current().key());
+    return newest != null && newest.isAt(change.main(), change.sub());
   }
 
-  private static ByteWriter revisionKey(HistoryRow row) {
-    return new ByteWriter(18).i64(row.main()).u8('_').i64(row.sub());
+  private static ByteWriter revisionKey(HistoryWalk.Change change) {
+    return new ByteWriter(18).i64(change.main()).u8('_').i64(change.sub());
   }
 
   /// A `mvccpb.KeyValue`: fields in order, zero ones left out.

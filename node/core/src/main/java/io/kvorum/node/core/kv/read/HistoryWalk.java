@@ -74,6 +74,12 @@ public final class HistoryWalk implements ChangeWalk {
     int valueFrom;
     int valueTo;
 
+    /// Whether it is the key's current version.
+    boolean isLive;
+
+    /// Whether its version is missing, which only damage can cause.
+    boolean isLost;
+
     /// Whether its value is still to be looked up.
     boolean isLate;
 
@@ -86,6 +92,8 @@ public final class HistoryWalk implements ChangeWalk {
 
     /// Resets the fields to those of a deletion.
     void clear() {
+      isLive = false;
+      isLost = false;
       create = 0;
       version = 0;
       lease = 0;
@@ -109,7 +117,6 @@ public final class HistoryWalk implements ChangeWalk {
       lateValue = stored.value().array();
       valueFrom = 0;
       valueTo = stored.value().length();
-      isLate = false;
     }
   }
 
@@ -122,6 +129,24 @@ public final class HistoryWalk implements ChangeWalk {
 
   @Override
   public boolean next() {
+    boolean found = advance();
+    if (found && slots[at].isLost) {
+      throw Invariant.unreachable(
+          "history knows a version that is not there: %d, %d".formatted(main(), sub()));
+    }
+    return found;
+  }
+
+  /// Like [#next], but skips changes whose version is lost. A hash must show that damage, not fail.
+  boolean nextIntact() {
+    boolean found = advance();
+    while (found && slots[at].isLost) {
+      found = advance();
+    }
+    return found;
+  }
+
+  private boolean advance() {
     if (at >= 0 && at < count) {
       slots[at].lateValue = null;
     }
@@ -224,14 +249,15 @@ public final class HistoryWalk implements ChangeWalk {
       return false;
     }
     slot.take(row, values.used());
+    slot.isLive = true;
     return true;
   }
 
   private void takeVersion(Slot slot) {
     byte[] key = Rows.versionKey(keyOf(slot), slot.main, slot.sub);
     if (!versions.find(key, 0, key.length)) {
-      throw Invariant.unreachable(
-          "history knows a version that is not there: %d, %d".formatted(slot.main, slot.sub));
+      slot.isLost = true;
+      return;
     }
     int from = values.used();
     if (values.maybeAddValue(versions.row())) {
@@ -247,8 +273,26 @@ public final class HistoryWalk implements ChangeWalk {
   }
 
   private void readLate(Slot slot) {
-    var row = new HistoryRow(slot.main, slot.sub, slot.kind, keyOf(slot));
-    slot.takeLate(EventRead.value(reader, row, reader.get(Space.LIVE, row.key().array())));
+    slot.isLate = false;
+    Bytes key = keyOf(slot);
+    byte[] liveRow = reader.get(Space.LIVE, key.array());
+    StoredVersion current = liveRow == null ? null : Rows.live(liveRow);
+    if (current != null && current.isAt(slot.main, slot.sub)) {
+      slot.isLive = true;
+      slot.takeLate(current);
+      return;
+    }
+    byte[] version = reader.get(Space.VERSIONS, Rows.versionKey(key, slot.main, slot.sub));
+    if (version == null) {
+      slot.isLost = true;
+    } else {
+      slot.takeLate(Rows.version(version, slot.main, slot.sub));
+    }
+  }
+
+  /// Whether the current change wrote the version that its key has now.
+  boolean isLive() {
+    return slots[at].isLive;
   }
 
   private Bytes keyOf(Slot slot) {

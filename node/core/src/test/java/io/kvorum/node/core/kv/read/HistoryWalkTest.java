@@ -1,12 +1,16 @@
 package io.kvorum.node.core.kv.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.node.core.fakes.MemoryStore;
 import io.kvorum.node.core.kv.apply.HistoryImport;
 import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyValue;
+import io.kvorum.node.core.kv.model.Outcome;
+import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -35,11 +39,43 @@ public final class HistoryWalkTest {
     Seeds.forEach(1, random -> assertWalked(random(random, 6, 5 << 20)));
   }
 
-  private static void assertWalked(List<HistoryWalk.Change> written) {
+  /// Members find damage by comparing hashes, so the hash must survive it.
+  @Test
+  void lostVersion_changesTheHash_andFailsAWalk() {
+    for (int valueBytes : List.of(1, 5 << 20)) {
+      Bytes key = Bytes.utf8("k");
+      Bytes value = Bytes.wrap(new byte[valueBytes]);
+      MemoryStore store =
+          storeOf(
+              List.of(
+                  new HistoryWalk.Change(0, false, new KeyValue(key, 2, 2, 1, 0, value)),
+                  new HistoryWalk.Change(0, false, new KeyValue(key, 2, 3, 2, 0, value))));
+      Outcome sound;
+      try (ReadView view = KvStateMachine.open(store).view()) {
+        sound = view.hash(0);
+      }
+      KvStore.Batch damage = store.newBatch();
+      damage.delete(KvStore.Space.VERSIONS, Rows.versionKey(key, 2, 0));
+      store.write(damage);
+
+      try (ReadView view = KvStateMachine.open(store).view();
+          HistoryWalk walk = view.history()) {
+        assertThat(view.hash(0)).isInstanceOf(Outcome.Hashed.class).isNotEqualTo(sound);
+        assertThatThrownBy(walk::next).hasMessageContaining("a version that is not there");
+      }
+    }
+  }
+
+  private static MemoryStore storeOf(List<HistoryWalk.Change> written) {
     var store = new MemoryStore();
     var filling = new HistoryImport(store);
     written.forEach(filling::add);
     filling.finish(List.of(), filling.revision(), new HistoryImport.Compacted(-1, -1));
+    return store;
+  }
+
+  private static void assertWalked(List<HistoryWalk.Change> written) {
+    MemoryStore store = storeOf(written);
     try (ReadView view = KvStateMachine.open(store).view();
         HistoryWalk walk = view.history()) {
       Set<List<Long>> facts = new HashSet<>();
