@@ -1,6 +1,7 @@
 package io.kvorum.suite.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.node.proto.mvcc.KeyValue;
@@ -91,11 +92,13 @@ final class LostQuorumTest {
     kubernetes.powerOn(nodes.getFirst());
     kubernetes.awaitCondition("lost", "QuorumHealthy", "");
 
-    kubernetes.apply(
-        "StoreOperation",
-        "hasty",
+    String recovery =
         "clusterRef: {name: lost}, type: RecoverQuorum, recoverQuorum: {survivor: %s, confirmClusterID: '%s'}"
-            .formatted(survivor, id));
+            .formatted(survivor, id);
+    assertThatThrownBy(() ->
+            kubernetes.apply("StoreOperation", "hasty", recovery + ", ttlSecondsAfterFinished: 1"))
+        .hasMessageContaining("not allowed when type is RecoverQuorum");
+    kubernetes.apply("StoreOperation", "hasty", recovery);
     JsonNode refused =
         trial.await(
             "storeoperations/hasty",
