@@ -7,7 +7,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Builds the conditions of a StoreBackup or a schedule.
@@ -60,10 +59,9 @@ public final class BackupConditions {
   }
 
   public static Optional<Condition> find(@Nullable List<Condition> conditions, String type) {
-    return Stream.ofNullable(conditions)
-        .flatMap(List::stream)
-        .filter(each -> type.equals(each.getType()))
-        .findFirst();
+    return conditions == null
+        ? Optional.empty()
+        : conditions.stream().filter(each -> type.equals(each.getType())).findFirst();
   }
 
   public static boolean holds(@Nullable List<Condition> conditions, String type) {

@@ -209,7 +209,7 @@ final class SchedulePlannerTest {
   }
 
   private static void disturb(ScheduleSimulation world, String spec, RandomGenerator random) {
-    BackupType type = BackupType.values()[random.nextInt(BackupType.values().length)];
+    BackupType type = List.of(BackupType.values()).get(random.nextInt(BackupType.values().length));
     switch (random.nextInt(11)) {
       case 0 -> world.now = world.now.plusSeconds(random.nextInt(-7200, 7200));
       case 1 -> world.now = world.now.plus(ofDays(random.nextInt(-400, 400)));

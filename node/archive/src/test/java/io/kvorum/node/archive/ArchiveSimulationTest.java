@@ -185,7 +185,7 @@ final class ArchiveSimulationTest {
     }
 
     private @Nullable BackupOutcome runSome() {
-      Run run = random.nextBoolean() ? Run.DELTA : Run.values()[random.nextInt(3)];
+      Run run = random.nextBoolean() ? Run.DELTA : List.of(Run.values()).get(random.nextInt(3));
       BackupRequest request =
           oneIn(8)
               ? ArchiveFixture.request("", "", RetentionPolicy.KEEP_ALL)

@@ -120,7 +120,9 @@ final class RetentionPlanTest {
       time = time.plus(Duration.ofHours(random.nextInt(-10, 60)));
       revision += random.nextInt(3);
       boolean starts = sequence == 1 || random.nextInt(20) == 0;
-      Kind kind = Kind.values()[Math.min(2, random.nextInt(starts ? 2 : 6))];
+      Kind kind =
+          List.of(Kind.FULL, Kind.VERIFIED, Kind.DELTA)
+              .get(Math.min(2, random.nextInt(starts ? 2 : 6)));
       chain = starts ? sequence : chain;
       long after = kind == Kind.DELTA ? archived : revision;
       archived = kind == Kind.DELTA || starts || random.nextBoolean() ? revision : archived;

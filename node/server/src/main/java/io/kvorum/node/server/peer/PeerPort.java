@@ -68,7 +68,7 @@ public final class PeerPort implements AutoCloseable {
   private final EventLoopGroup loops =
       new MultiThreadIoEventLoopGroup(
           1,
-          new DefaultThreadFactory("agreement", true),
+          new DefaultThreadFactory("peer-io", true),
           Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
   private final ConnectionLimit connections;
   private final HandlerRegistry clients = new WrongPortHandler();
