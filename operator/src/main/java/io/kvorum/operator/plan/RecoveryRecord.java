@@ -87,7 +87,7 @@ public record RecoveryRecord(
             .formatted(
                 survivor,
                 data.revision(),
-                data.time().isEmpty() ? "" : ", written at " + data.time());
+                data.time().isEmpty() ? "" : ", with all writes before " + data.time());
     return highestRevision > data.revision()
         ? "%s; revisions %d to %d are lost, and so are any later ones"
             .formatted(kept, data.revision() + 1, highestRevision)

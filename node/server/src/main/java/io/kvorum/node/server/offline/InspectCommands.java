@@ -146,7 +146,10 @@ final class InspectCommands {
     if (view.compactRevision() >= 0) {
       result.addProperty("compactRevision", view.compactRevision());
     }
-    result.addProperty("time", member.lastWrite().truncatedTo(ChronoUnit.SECONDS).toString());
+    member
+        .completeUntil()
+        .map(time -> time.truncatedTo(ChronoUnit.SECONDS).toString())
+        .ifPresent(time -> result.addProperty("time", time));
     result.addProperty("keys", view.keys());
     result.addProperty("sizeBytes", view.bytesInUse());
     if (arguments.isOn(HASH)) {

@@ -21,6 +21,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -32,8 +33,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param view the state after the last entry
 /// @param appliedIndex the last entry in the state on disk
-/// @param logWritten when the log's files were last changed
-record ReplayedMember(ReadView view, HardState hardState, long appliedIndex, Instant logWritten) {
+record ReplayedMember(ReadView view, HardState hardState, long appliedIndex) {
   private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
   /// Where to read a member from.
@@ -67,14 +67,10 @@ record ReplayedMember(ReadView view, HardState hardState, long appliedIndex, Ins
     }
   }
 
-  /// When the last revision was written, at the latest. The revision clock knows unless the member
-  /// stopped before the next note. Elections and restarts also change the log's files.
-  Instant lastWrite() {
-    return view.archive()
-        .newestNote()
-        .filter(note -> note.revision() == view.revision())
-        .map(note -> Instant.ofEpochMilli(note.unixMillis()))
-        .orElse(logWritten);
+  /// The time of the revision clock's last note. Every write that was acknowledged before it is
+  /// earlier in the log. The files' times say nothing: an election or a stop changes them.
+  Optional<Instant> completeUntil() {
+    return view.archive().newestNote().map(note -> Instant.ofEpochMilli(note.unixMillis()));
   }
 
   private static ReplayedMember replay(
@@ -96,9 +92,7 @@ record ReplayedMember(ReadView view, HardState hardState, long appliedIndex, Ins
                 applier.apply(entries).applied().view().close();
                 progress.advance(entries.size());
               });
-      Instant written =
-          modified(source.directory().folders().log().resolve(log.segmentNames().getLast()));
-      return new ReplayedMember(kv.view(), hardState, applied.index(), written);
+      return new ReplayedMember(kv.view(), hardState, applied.index());
     }
   }
 
@@ -125,14 +119,6 @@ record ReplayedMember(ReadView view, HardState hardState, long appliedIndex, Ins
     } catch (IOException e) {
       throw new UncheckedIOException(
           "cannot write to %s: %s; choose another --work-dir".formatted(parent, e), e);
-    }
-  }
-
-  private static Instant modified(Path file) {
-    try {
-      return Files.getLastModifiedTime(file).toInstant();
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot read the time of " + file + ": " + e, e);
     }
   }
 }

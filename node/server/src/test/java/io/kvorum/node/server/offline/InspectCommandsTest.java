@@ -9,6 +9,7 @@ import io.kvorum.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
@@ -60,6 +61,20 @@ final class InspectCommandsTest {
 
     assertThat(OfflineRun.of("inspect", "--data-dir", data).success().has("corrupt"))
         .isEqualTo(isItsOwn);
+  }
+
+  /// A stop or an election touches the log long after the last write that the member received.
+  @Test
+  void time_doesNotFollowTheFiles() throws IOException {
+    Path data = folder.resolve("data");
+    var _ = CrashedMember.create(data, Moment.COMPACTING, new SplittableRandom(1));
+    var before = OfflineRun.of("inspect", "--data-dir", data).success().get("time");
+
+    Files.setLastModifiedTime(
+        CrashedMember.newestSegment(data.resolve("member/log")), FileTime.fromMillis(0));
+
+    assertThat(OfflineRun.of("inspect", "--data-dir", data).success().get("time"))
+        .isEqualTo(before);
   }
 
   @Test
