@@ -61,7 +61,7 @@ final class MistakesTest {
     kubernetes.awaitSettled(name, replicas, BOUND);
     Kubernetes.await(
         name + " is ready", BOUND, () -> kubernetes.endpoints(name).size() == replicas);
-    try (var client = new StoreClient(kubernetes.endpoints(name).getFirst())) {
+    try (var client = new StoreClient(kubernetes.endpoints(name).getFirst(), BOUND)) {
       client.put("kept", name);
     }
   }
@@ -87,7 +87,7 @@ final class MistakesTest {
   private static void assertHoldsItsData(String name, int replicas) {
     kubernetes.awaitSettled(name, replicas, BOUND);
     Kubernetes.await(name + " serves", BOUND, () -> kubernetes.endpoints(name).size() == replicas);
-    try (var client = new StoreClient(kubernetes.endpoints(name).getFirst())) {
+    try (var client = new StoreClient(kubernetes.endpoints(name).getFirst(), BOUND)) {
       assertThat(client.get("kept", false).getKvsList())
           .extracting(row -> row.getValue().toStringUtf8())
           .containsExactly(name);
