@@ -44,7 +44,8 @@ final class Detached {
     long shown = 0;
     while (System.nanoTime() < end) {
       boolean ended = child.waitFor(LOOK_MILLIS, TimeUnit.MILLISECONDS);
-      boolean done = Files.exists(ready);
+      // The file is empty for a moment before the verdict is written.
+      boolean done = Files.exists(ready) && Files.size(ready) > 0;
       shown = show(log, shown, out);
       if (done) {
         boolean available = Files.readString(ready).equals("yes");
