@@ -317,9 +317,6 @@ spec:
             - message: 'spec.recoverQuorum: required when type is RecoverQuorum, and
                 not allowed otherwise'
               rule: (self.type == 'RecoverQuorum') == has(self.recoverQuorum)
-            - message: 'spec.ttlSecondsAfterFinished: not allowed when type is RecoverQuorum,
-                because a deployment tool would create the deleted operation again'
-              rule: self.type != 'RecoverQuorum' || !has(self.ttlSecondsAfterFinished)
           status:
             description: Progress of the operation.
             properties:

@@ -28,10 +28,6 @@ import org.jspecify.annotations.Nullable;
 @ValidationRule(
     value = "(self.type == 'RecoverQuorum') == has(self.recoverQuorum)",
     message = "spec.recoverQuorum: required when type is RecoverQuorum, and not allowed otherwise")
-@ValidationRule(
-    value = "self.type != 'RecoverQuorum' || !has(self.ttlSecondsAfterFinished)",
-    message =
-        "spec.ttlSecondsAfterFinished: not allowed when type is RecoverQuorum, because a deployment tool would create the deleted operation again")
 public record StoreOperationSpec(
     @Required
         @JsonPropertyDescription(

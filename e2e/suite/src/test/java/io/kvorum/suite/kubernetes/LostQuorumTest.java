@@ -1,7 +1,6 @@
 package io.kvorum.suite.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.node.proto.mvcc.KeyValue;
@@ -92,13 +91,11 @@ final class LostQuorumTest {
     kubernetes.powerOn(nodes.getFirst());
     kubernetes.awaitCondition("lost", "QuorumHealthy", "");
 
-    String recovery =
+    kubernetes.apply(
+        "StoreOperation",
+        "hasty",
         "clusterRef: {name: lost}, type: RecoverQuorum, recoverQuorum: {survivor: %s, confirmClusterID: '%s'}"
-            .formatted(survivor, id);
-    assertThatThrownBy(() ->
-            kubernetes.apply("StoreOperation", "hasty", recovery + ", ttlSecondsAfterFinished: 1"))
-        .hasMessageContaining("not allowed when type is RecoverQuorum");
-    kubernetes.apply("StoreOperation", "hasty", recovery);
+            .formatted(survivor, id));
     JsonNode refused =
         trial.await(
             "storeoperations/hasty",
