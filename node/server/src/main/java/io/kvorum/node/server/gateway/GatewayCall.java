@@ -16,6 +16,7 @@ import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpReply;
 import io.kvorum.node.runtime.http.HttpRequestHandler;
 import io.kvorum.node.runtime.http.UploadMemory;
+import io.kvorum.node.server.api.EncodedResponse;
 import java.net.SocketAddress;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -360,11 +361,12 @@ final class GatewayCall<Q, S> extends ServerCall<Q, S> implements HttpRequestHan
   }
 
   @Override
-  public void sendMessage(S message) {
+  public void sendMessage(S given) {
+    Message message = given instanceof EncodedResponse encoded ? encoded.decode() : (Message) given;
     ByteString text =
         method.getMethodDescriptor().getType().serverSendsOneMessage()
-            ? MessageWriter.write((Message) message)
-            : MessageWriter.writeResult((Message) message);
+            ? MessageWriter.write(message)
+            : MessageWriter.writeResult(message);
     pendingBytes.addAndGet(text.size());
     onLoop(() -> send(text));
   }
