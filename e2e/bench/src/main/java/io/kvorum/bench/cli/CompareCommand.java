@@ -56,6 +56,9 @@ public final class CompareCommand implements Callable<Integer> {
       description = "etcd, kvorum or NAME=PROGRAM. The first is the baseline.")
   List<String> systems = List.of();
 
+  @Option(names = "--tls", description = "Use TLS with certificates for clients and peers.")
+  boolean tls;
+
   @Option(
       names = "--members",
       split = ",",
@@ -175,7 +178,11 @@ public final class CompareCommand implements Callable<Integer> {
       throw new IllegalArgumentException("--settle and --pause must not be negative");
     }
     Path base = folder != null ? folder : SystemUnderTest.projectRoot().resolve("target/bench");
-    List<SystemUnderTest> contenders = systems.stream().map(SystemUnderTest::parse).toList();
+    List<SystemUnderTest> contenders =
+        systems.stream()
+            .map(SystemUnderTest::parse)
+            .map(each -> tls ? each.withTls() : each)
+            .toList();
     var settings =
         new ComparisonConfig(
             contenders,

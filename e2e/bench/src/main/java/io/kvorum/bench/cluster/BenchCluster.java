@@ -7,6 +7,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.bench.load.Connections;
 import io.kvorum.bench.load.LoadEndpoint;
+import io.kvorum.bench.load.SecurityOptions;
 import io.kvorum.node.proto.etcd.ClusterGrpc;
 import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.KVGrpc;
@@ -45,6 +46,9 @@ public final class BenchCluster implements AutoCloseable {
   private final long quotaBytes;
   private final Path folder;
   private final Optional<BlockDevice> device;
+  private final Optional<BenchCertificates> certificates;
+  private final SecurityOptions security;
+  private final MemberPolling polling;
   private final List<String> peers = new ArrayList<>();
   private final List<ServerProcess> members = new ArrayList<>();
   private final Thread hook = new Thread(this::remove, "remove-cluster");
@@ -63,10 +67,14 @@ public final class BenchCluster implements AutoCloseable {
     device = BlockDevice.of(folder);
     Runtime.getRuntime().addShutdownHook(hook);
     try {
+      certificates =
+          contender.tls() ? Optional.of(new BenchCertificates(folder)) : Optional.empty();
+      security = certificates.map(BenchCertificates::client).orElseGet(SecurityOptions::new);
+      polling = new MemberPolling(security);
       IntStream.range(0, size).forEach(_ -> peers.add(newPeer()));
       long begun = System.nanoTime();
       IntStream.range(0, size).forEach(i -> launch(i, "new"));
-      members.forEach(member -> MemberPolling.await(member, BenchCluster::put));
+      members.forEach(member -> polling.await(member, BenchCluster::put));
       secondsToFirstWrite = (System.nanoTime() - begun) / 1e9;
     } catch (RuntimeException e) {
       close();
@@ -89,20 +97,25 @@ public final class BenchCluster implements AutoCloseable {
         List.of(
             "--name=m" + number,
             "--data-dir=" + folder.resolve("m" + number),
-            "--listen-client-urls=http://" + endpoint,
-            "--advertise-client-urls=http://" + endpoint,
+            "--listen-client-urls=" + url(endpoint),
+            "--advertise-client-urls=" + url(endpoint),
             "--listen-peer-urls=" + peers.get(number),
             "--initial-advertise-peer-urls=" + peers.get(number),
             "--initial-cluster=" + cluster,
             "--initial-cluster-state=" + state,
             "--initial-cluster-token=bench",
             "--quota-backend-bytes=" + quotaBytes));
+    certificates.ifPresent(files -> command.addAll(files.memberFlags()));
     synchronized (this) {
       if (!removed) {
         members.add(
             new ServerProcess(command, endpoint, folder, folder.resolve("m" + number + ".out")));
       }
     }
+  }
+
+  private String url(LoadEndpoint endpoint) {
+    return contender.clientScheme() + "://" + endpoint;
   }
 
   private static Object put(Channel channel) {
@@ -137,7 +150,7 @@ public final class BenchCluster implements AutoCloseable {
         member.start();
       }
     }
-    var _ = MemberPolling.await(member, BenchCluster::linearizableRead);
+    var _ = polling.await(member, BenchCluster::linearizableRead);
     return (System.nanoTime() - begun) / 1e9;
   }
 
@@ -146,13 +159,11 @@ public final class BenchCluster implements AutoCloseable {
   /// @return the seconds that it took
   public double saveSnapshot() {
     Path file = folder.resolve("snapshot.db");
+    var command = new ArrayList<>(List.of("etcdctl", "snapshot", "save", file.toString()));
+    command.add("--endpoints=" + url(members.getFirst().endpoint()));
+    certificates.ifPresent(files -> command.addAll(files.etcdctlFlags()));
     var builder =
-        new ProcessBuilder(
-                "etcdctl",
-                "--endpoints=" + members.getFirst().endpoint(),
-                "snapshot",
-                "save",
-                file.toString())
+        new ProcessBuilder(command)
             .redirectErrorStream(true)
             .redirectOutput(folder.resolve("snapshot.out").toFile());
     builder.environment().put("ETCDCTL_API", "3");
@@ -187,7 +198,7 @@ public final class BenchCluster implements AutoCloseable {
     peers.add(peer);
     launch(number, "existing");
     ServerProcess added = members.get(number);
-    while (MemberPolling.await(added, BenchCluster::status).getRaftAppliedIndex() < wanted) {
+    while (polling.await(added, BenchCluster::askStatus).getRaftAppliedIndex() < wanted) {
       if (System.nanoTime() - begun > CATCH_UP_NANOS) {
         throw new IllegalStateException("the added member did not catch up in time");
       }
@@ -204,12 +215,12 @@ public final class BenchCluster implements AutoCloseable {
   /// for a few seconds.
   ///
   /// @return when the successful request was sent
-  private static long askToAdd(LoadEndpoint leader, String peer) {
+  private long askToAdd(LoadEndpoint leader, String peer) {
     for (int attempt = 1; ; attempt++) {
       long asked = System.nanoTime();
       try {
         var _ =
-            MemberPolling.once(
+            polling.once(
                 leader,
                 channel ->
                     ClusterGrpc.newBlockingStub(channel)
@@ -233,7 +244,7 @@ public final class BenchCluster implements AutoCloseable {
     if (revision > 0) {
       var request = CompactionRequest.newBuilder().setRevision(revision).build();
       var _ =
-          MemberPolling.once(
+          polling.once(
               leader,
               channel ->
                   KVGrpc.newBlockingStub(channel)
@@ -243,8 +254,8 @@ public final class BenchCluster implements AutoCloseable {
     return status(leader).getHeader().getRevision();
   }
 
-  private static long count(LoadEndpoint endpoint) {
-    return MemberPolling.once(
+  private long count(LoadEndpoint endpoint) {
+    return polling.once(
         endpoint,
         channel ->
             KVGrpc.newBlockingStub(channel)
@@ -259,11 +270,11 @@ public final class BenchCluster implements AutoCloseable {
                 .getCount());
   }
 
-  private static StatusResponse status(LoadEndpoint endpoint) {
-    return MemberPolling.once(endpoint, BenchCluster::status);
+  private StatusResponse status(LoadEndpoint endpoint) {
+    return polling.once(endpoint, BenchCluster::askStatus);
   }
 
-  private static StatusResponse status(Channel channel) {
+  private static StatusResponse askStatus(Channel channel) {
     return MaintenanceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(2, TimeUnit.SECONDS)
         .status(StatusRequest.getDefaultInstance());
@@ -271,7 +282,12 @@ public final class BenchCluster implements AutoCloseable {
 
   /// Opens connections to the current leader.
   public Connections connectToLeader(int count) {
-    return new Connections(List.of(leader()), count).open();
+    return new Connections(List.of(leader()), count, security).open();
+  }
+
+  /// What a client needs to connect to the members.
+  public SecurityOptions security() {
+    return security;
   }
 
   /// The current leader.
@@ -298,7 +314,7 @@ public final class BenchCluster implements AutoCloseable {
 
   /// A connection to each member; the caller closes them.
   public List<ManagedChannel> openChannels() {
-    return members.stream().map(ServerProcess::endpoint).map(MemberPolling::open).toList();
+    return members.stream().map(ServerProcess::endpoint).map(polling::open).toList();
   }
 
   public double cpuSeconds() {

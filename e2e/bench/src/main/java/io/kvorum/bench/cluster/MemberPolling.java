@@ -5,6 +5,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.bench.load.LoadEndpoint;
+import io.kvorum.bench.load.SecurityOptions;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -19,10 +20,14 @@ final class MemberPolling {
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final int CONNECT_MILLIS = 200;
 
-  private MemberPolling() {}
+  private final SecurityOptions security;
+
+  MemberPolling(SecurityOptions security) {
+    this.security = security;
+  }
 
   /// Retries the call until the member responds.
-  static <T> T await(ServerProcess member, Function<Channel, T> call) {
+  <T> T await(ServerProcess member, Function<Channel, T> call) {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (true) {
       member.checkAlive();
@@ -53,7 +58,7 @@ final class MemberPolling {
   }
 
   /// Makes one call over a new connection.
-  static <T> T once(LoadEndpoint endpoint, Function<Channel, T> call) {
+  <T> T once(LoadEndpoint endpoint, Function<Channel, T> call) {
     ManagedChannel channel = open(endpoint);
     try {
       return call.apply(channel);
@@ -62,7 +67,9 @@ final class MemberPolling {
     }
   }
 
-  static ManagedChannel open(LoadEndpoint endpoint) {
-    return NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port()).usePlaintext().build();
+  ManagedChannel open(LoadEndpoint endpoint) {
+    var builder = NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port());
+    security.applyTo(builder, endpoint);
+    return builder.build();
   }
 }

@@ -47,17 +47,20 @@ public final class ServerProcess {
     this.process = launch(this.command, folder, log);
   }
 
-  private static Process launch(List<String> command, Path folder, Path log) {
-    var builder =
-        new ProcessBuilder(command)
-            .directory(folder.toFile())
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+  static ProcessBuilder builder(List<String> command) {
+    var builder = new ProcessBuilder(command).redirectErrorStream(true);
     // The launcher has just built everything. Its check for newer sources would distort start
     // times.
     builder.environment().put("KVORUM_BUILD", "skip");
+    return builder;
+  }
+
+  private static Process launch(List<String> command, Path folder, Path log) {
     try {
-      return builder.start();
+      return builder(command)
+          .directory(folder.toFile())
+          .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
+          .start();
     } catch (IOException e) {
       throw new UncheckedIOException("cannot start " + command.getFirst(), e);
     }

@@ -1,35 +1,80 @@
 package io.kvorum.bench.cluster;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// A server that takes part in a comparison.
 ///
 /// @param command the program and its first arguments; etcd's flags follow
-public record SystemUnderTest(String name, List<String> command) {
+/// @param tls whether clients and peers use TLS, with certificates on both ends
+public record SystemUnderTest(String name, List<String> command, boolean tls) {
 
   private static final String PEER_TLS = "--peer-auto-tls";
+  private static final long VERSION_TIMEOUT_SECONDS = 120;
 
-  /// The same server with peer TLS and self-signed certificates.
+  /// Kvorum prints the etcd version that it is compatible with first, and its own last.
+  private static final Pattern VERSION = Pattern.compile("(?m)^(etcd|Kvorum) Version: (\\S+)");
+
+  /// The same server with certificates for clients and peers.
+  public SystemUnderTest withTls() {
+    return new SystemUnderTest(name, command, true);
+  }
+
+  /// The same server with peer TLS. Unless it has certificates, it signs its own.
   public SystemUnderTest withPeerTls() {
-    return new SystemUnderTest(name, Stream.concat(command.stream(), Stream.of(PEER_TLS)).toList());
+    return tls ? this : new SystemUnderTest(name, commandWith(PEER_TLS), false);
+  }
+
+  private List<String> commandWith(String flag) {
+    return Stream.concat(command.stream(), Stream.of(flag)).toList();
+  }
+
+  String clientScheme() {
+    return tls ? "https" : "http";
   }
 
   String peerScheme() {
-    return command.contains(PEER_TLS) ? "https" : "http";
+    return tls || command.contains(PEER_TLS) ? "https" : "http";
+  }
+
+  /// Asks the program for its product and version, such as "etcd 3.6.5".
+  public String version() {
+    try {
+      Process process = ServerProcess.builder(commandWith("--version")).start();
+      if (!process.waitFor(VERSION_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+        process.destroyForcibly();
+        throw new IllegalStateException(command.getFirst() + " --version did not end");
+      }
+      return VERSION
+          .matcher(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+          .results()
+          .map(match -> match.group(1) + " " + match.group(2))
+          .reduce("of an unknown version", (_, last) -> last);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot start " + command.getFirst(), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted while asking for a version", e);
+    }
   }
 
   /// `etcd` (from the PATH), `kvorum` (of this project), or `NAME=PROGRAM`.
   public static SystemUnderTest parse(String text) {
     int equals = text.indexOf('=');
     if (equals > 0) {
-      return new SystemUnderTest(text.substring(0, equals), List.of(text.substring(equals + 1)));
+      return new SystemUnderTest(
+          text.substring(0, equals), List.of(text.substring(equals + 1)), false);
     }
     return switch (text) {
-      case "etcd" -> new SystemUnderTest(text, List.of("etcd"));
-      case "kvorum" -> new SystemUnderTest(text, List.of(launcher().toString(), "node"));
+      case "etcd" -> new SystemUnderTest(text, List.of("etcd"), false);
+      case "kvorum" -> new SystemUnderTest(text, List.of(launcher().toString(), "node"), false);
       default ->
           throw new IllegalArgumentException(
               "--systems: '%s' is unknown; use etcd, kvorum or NAME=PROGRAM".formatted(text));

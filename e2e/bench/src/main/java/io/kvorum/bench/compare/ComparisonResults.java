@@ -1,5 +1,6 @@
 package io.kvorum.bench.compare;
 
+import io.kvorum.bench.cluster.SystemUnderTest;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -9,6 +10,19 @@ import java.util.SequencedMap;
 
 /// The measurements of all cases, systems and rounds, in the order first measured.
 public final class ComparisonResults {
+
+  /// A system as the results name it.
+  record Contender(String name, String version, boolean tls) {
+
+    static Contender of(SystemUnderTest system) {
+      return new Contender(system.name(), system.version(), system.tls());
+    }
+
+    @Override
+    public String toString() {
+      return "%s is %s, %s TLS".formatted(name, version, tls ? "with" : "without");
+    }
+  }
 
   /// The metrics of one run of a case.
   static final class Measurement {
@@ -24,15 +38,19 @@ public final class ComparisonResults {
     }
   }
 
-  private final List<String> contenders;
+  private final List<Contender> contenders;
   private final SequencedMap<BenchCase, Map<BenchMetric, List<List<Double>>>> values =
       new LinkedHashMap<>();
 
-  ComparisonResults(List<String> contenders) {
+  ComparisonResults(List<Contender> contenders) {
     this.contenders = contenders;
   }
 
   List<String> contenders() {
+    return contenders.stream().map(Contender::name).toList();
+  }
+
+  List<Contender> systems() {
     return contenders;
   }
 

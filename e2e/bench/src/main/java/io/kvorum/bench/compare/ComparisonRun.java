@@ -25,10 +25,12 @@ public final class ComparisonRun {
   public ComparisonRun(ComparisonConfig settings) {
     this.settings = settings;
     this.results =
-        new ComparisonResults(settings.contenders().stream().map(SystemUnderTest::name).toList());
+        new ComparisonResults(
+            settings.contenders().stream().map(ComparisonResults.Contender::of).toList());
   }
 
   public ComparisonResults run() {
+    results.systems().forEach(system -> say(system.toString()));
     if (!settings.settle().isZero()) {
       warmUpLoad();
     }

@@ -26,6 +26,7 @@ public final class ComparisonTable {
 
   public static String text(ComparisonResults results) {
     var table = new ComparisonTable(results);
+    results.systems().forEach(system -> table.text.append(system).append('\n'));
     for (BenchCase what : results.cases()) {
       table.append(what);
     }
@@ -127,6 +128,14 @@ public final class ComparisonTable {
 
   public static ObjectNode json(ComparisonResults results) {
     ObjectNode json = JsonNodeFactory.instance.objectNode();
+    ArrayNode systems = json.putArray("systems");
+    for (ComparisonResults.Contender system : results.systems()) {
+      systems
+          .addObject()
+          .put("name", system.name())
+          .put("version", system.version())
+          .put("tls", system.tls());
+    }
     ArrayNode cases = json.putArray("cases");
     for (BenchCase what : results.cases()) {
       ObjectNode node = cases.addObject().put("members", what.members()).put("case", what.name());

@@ -12,40 +12,44 @@ record PerformanceTarget(double bound, boolean atLeast, boolean absolute) {
 
   private static final String MANY = " c1000";
 
+  /// The maximum ratio of resident memory for a store with little data.
+  private static final double MEMORY = 1.3;
+
+  private static final BenchCase SMALL_MEMBER = new BenchCase(1, "put c100");
+
   /// The minimum throughput and maximum CPU for puts, per cluster size and client count.
   private record Puts(double rate, double cpu) {}
 
   private static final Map<BenchCase, Puts> PUTS =
       Map.of(
-          new BenchCase(1, "put c1"), new Puts(1.05, 0.8),
-          new BenchCase(1, "put c100"), new Puts(1.4, 0.6),
-          new BenchCase(1, "put c1000"), new Puts(1.8, 0.4),
-          new BenchCase(3, "put c1"), new Puts(1.1, 0.7),
-          new BenchCase(3, "put c100"), new Puts(1.4, 0.6),
-          new BenchCase(3, "put c1000"), new Puts(1.8, 0.4));
+          new BenchCase(1, "put c1"), new Puts(1.1, 0.75),
+          new BenchCase(1, "put c100"), new Puts(2, 0.4),
+          new BenchCase(1, "put c1000"), new Puts(2.2, 0.4),
+          new BenchCase(3, "put c1"), new Puts(1.1, 0.8),
+          new BenchCase(3, "put c100"), new Puts(1.8, 0.5),
+          new BenchCase(3, "put c1000"), new Puts(2, 0.45));
 
   /// The maximum ratio of durations for one-time operations.
   private static final Map<String, Double> SECONDS =
       Map.of(
-          LargeStoreScenario.PAGES, 0.1,
+          LargeStoreScenario.PAGES, 0.07,
           LargeStoreScenario.RESTART, 0.3,
           LargeStoreScenario.RESTART_AFTER_KILL, 0.3,
           LargeStoreScenario.SNAPSHOT, 0.7,
-          CatchUpScenario.NAME, 0.7,
+          CatchUpScenario.NAME, 0.6,
           FailoverScenario.NAME, 0.7);
 
   static Optional<PerformanceTarget> of(BenchCase what, BenchMetric figure) {
+    if (what.equals(SMALL_MEMBER) && figure == BenchMetric.RESIDENT) {
+      return atMost(MEMORY);
+    }
     Puts puts = PUTS.get(what);
     if (puts != null) {
-      return ofPuts(puts, figure);
+      return figure == BenchMetric.P99 ? atMost(1) : ofRateAndCpu(puts.rate(), puts.cpu(), figure);
     }
     String name = what.name();
     if (name.startsWith("range") && name.endsWith(MANY)) {
-      return switch (figure) {
-        case RATE -> atLeast(1.2);
-        case CPU -> atMost(0.8);
-        default -> Optional.empty();
-      };
+      return ofRateAndCpu(1.2, 0.8, figure);
     }
     if (name.equals(LargeStoreScenario.LOAD)) {
       return switch (figure) {
@@ -55,10 +59,10 @@ record PerformanceTarget(double bound, boolean atLeast, boolean absolute) {
       };
     }
     if (name.startsWith(MemoryScenario.NAME)) {
-      return atMost(1.3);
+      return atMost(MEMORY);
     }
     if (name.equals(StreamCases.WATCH)) {
-      return figure == BenchMetric.RATE ? atLeast(1) : Optional.empty();
+      return ofRateAndCpu(1.3, 0.8, figure);
     }
     if (name.equals(StartScenario.NAME)) {
       return ofStart(what.members() == 1, figure);
@@ -73,11 +77,11 @@ record PerformanceTarget(double bound, boolean atLeast, boolean absolute) {
     return seconds != null && figure == BenchMetric.SECONDS ? atMost(seconds) : Optional.empty();
   }
 
-  private static Optional<PerformanceTarget> ofPuts(Puts puts, BenchMetric figure) {
+  private static Optional<PerformanceTarget> ofRateAndCpu(
+      double rate, double cpu, BenchMetric figure) {
     return switch (figure) {
-      case RATE -> atLeast(puts.rate());
-      case CPU -> atMost(puts.cpu());
-      case P99 -> atMost(1);
+      case RATE -> atLeast(rate);
+      case CPU -> atMost(cpu);
       default -> Optional.empty();
     };
   }

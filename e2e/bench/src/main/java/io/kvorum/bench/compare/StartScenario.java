@@ -61,7 +61,8 @@ record StartScenario(int members) implements BenchScenario {
 
   private static List<Double> load(BenchCluster cluster, ComparisonConfig settings) {
     var rates = new ArrayList<Double>();
-    try (var connections = new Connections(List.of(cluster.member(0).endpoint()), CLIENTS)) {
+    try (var connections =
+        new Connections(List.of(cluster.member(0).endpoint()), CLIENTS, cluster.security())) {
       var second = LoadPlan.during(CLIENTS, Duration.ofSeconds(1));
       RequestTemplate puts = RequestTemplate.put(settings.keys(), settings.valueSize());
       for (int i = 0; i < SECONDS_OF_LOAD; i++) {

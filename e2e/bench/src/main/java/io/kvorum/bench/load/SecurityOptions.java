@@ -10,8 +10,10 @@ import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.net.tls.PemFile;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
+import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -52,16 +54,39 @@ public final class SecurityOptions {
   @Option(names = "--password", paramLabel = "PASSWORD", description = "Password of --user.")
   @Nullable String password;
 
+  private @Nullable SslContext context;
+
+  /// TLS with a client certificate, and no user.
+  public static SecurityOptions ofFiles(Path trusted, Path certificate, Path key) {
+    var options = new SecurityOptions();
+    options.trusted = trusted.toString();
+    options.certificate = certificate.toString();
+    options.key = key.toString();
+    return options;
+  }
+
   /// Sets up TLS if the endpoint or a flag asks for it.
-  void applyTo(NettyChannelBuilder builder, LoadEndpoint endpoint) {
+  public void applyTo(NettyChannelBuilder builder, LoadEndpoint endpoint) {
     if (!endpoint.secure()
         && trusted == null
         && certificate == null
         && key == null
         && !skipsVerification) {
       builder.usePlaintext();
-      return;
+    } else {
+      builder.sslContext(context());
     }
+  }
+
+  /// Builds the context once, because that costs more than a handshake.
+  private synchronized SslContext context() {
+    if (context == null) {
+      context = newContext();
+    }
+    return context;
+  }
+
+  private SslContext newContext() {
     try {
       SslContextBuilder tls = GrpcSslContexts.forClient();
       if (trusted != null) {
@@ -77,7 +102,7 @@ public final class SecurityOptions {
       } else if (certificate != null || key != null) {
         throw new IllegalArgumentException("--cert and --key must be set together");
       }
-      builder.sslContext(tls.build());
+      return tls.build();
     } catch (SSLException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
     }

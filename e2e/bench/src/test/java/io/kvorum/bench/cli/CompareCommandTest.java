@@ -64,22 +64,25 @@ class CompareCommandTest {
     try (Stream<Path> left = Files.list(folder)) {
       assertThat(left).isEmpty();
     }
-    return new ObjectMapper().readTree(text.toString(StandardCharsets.UTF_8)).get("cases");
+    return new ObjectMapper().readTree(text.toString(StandardCharsets.UTF_8));
   }
 
-  private static List<String> names(JsonNode cases) {
+  private static List<String> names(JsonNode results) {
     var names = new ArrayList<String>();
-    cases.forEach(each -> names.add(each.get("case").asText()));
+    results.get("cases").forEach(each -> names.add(each.get("case").asText()));
     return names;
   }
 
   @Test
   void everyKindOnOneMember() throws Exception {
-    JsonNode cases =
+    JsonNode results =
         compare(
-            SYSTEMS, "--members=1", "--cases=put,range,txn,mixed,lease,watch,loaded,start,memory");
+            SYSTEMS,
+            "--tls",
+            "--members=1",
+            "--cases=put,range,txn,mixed,lease,watch,loaded,start,memory");
 
-    assertThat(names(cases))
+    assertThat(names(results))
         .containsExactly(
             "fresh start to first put",
             "puts in second 1 after a start",
@@ -105,19 +108,21 @@ class CompareCommandTest {
   }
 
   @Test
-  void kvorumIsComparedWithEtcd() throws Exception {
-    JsonNode cases = compare("--members=1", "--cases=put");
+  void kvorumIsComparedWithEtcdOverTls() throws Exception {
+    JsonNode results = compare("--members=1", "--cases=put", "--tls");
 
-    JsonNode put = cases.get(0).get("figures").get("req/s");
+    JsonNode put = results.get("cases").get(0).get("figures").get("req/s");
     assertThat(put.get("kvorum").get("ratio").asDouble()).isPositive();
     assertThat(put.get("etcd").get("rounds")).hasSize(1);
+    assertThat(results.at("/systems/0/version").asText()).startsWith("etcd 3.");
+    assertThat(results.at("/systems/1/version").asText()).startsWith("Kvorum ");
   }
 
   @Test
   void threeMembersLoseOneAndGainOne() throws Exception {
-    JsonNode cases = compare(SYSTEMS, "--cases=catch-up,failover");
+    JsonNode results = compare(SYSTEMS, "--cases=catch-up,failover");
 
-    assertThat(names(cases))
+    assertThat(names(results))
         .containsExactly("fourth member caught up", "failover after kill -9 of the leader");
   }
 }

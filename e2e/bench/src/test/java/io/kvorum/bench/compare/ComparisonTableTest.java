@@ -10,16 +10,23 @@ import org.junit.jupiter.api.Test;
 class ComparisonTableTest {
 
   private static final BenchCase PUT = new BenchCase(3, "put c100");
+  private static final BenchCase SMALL = new BenchCase(1, "put c100");
   private static final BenchCase START = new BenchCase(1, StartScenario.NAME);
   private static final BenchCase AT_REST = new BenchCase(1, "range-l c1000");
   private static final BenchCase AFTER_PUTS = new BenchCase(1, "range-l after puts c1000");
 
   private static ComparisonResults results() {
-    var results = new ComparisonResults(List.of("etcd", "kvorum"));
+    var results =
+        new ComparisonResults(
+            List.of(
+                new ComparisonResults.Contender("etcd", "etcd 3.6.5", true),
+                new ComparisonResults.Contender("kvorum", "Kvorum 0.1.0", true)));
     for (int round = 0; round < 3; round++) {
       results.add(PUT, 0, requests(8_000 + 500 * round));
       results.add(PUT, 1, requests(17_000 - 300 * round));
     }
+    results.add(SMALL, 0, requests(10_000));
+    results.add(SMALL, 1, requests(20_000));
     results.add(START, 0, seconds(0.5));
     results.add(START, 1, seconds(1.2));
     results.add(AFTER_PUTS, 0, requests(10_000));
