@@ -125,9 +125,11 @@ summarize() {
   if [ "$failed" -gt 0 ]; then
     printf 'kvorum: %s of %s tests failed:\n' "$failed" "$tests"
     grep -lE '<(failure|error)[ >]' "${reports[@]}" | while IFS= read -r report; do
-      report=${report##*/TEST-}
-      report=${report%.xml}
-      printf '  %-70s ./kvorum test %s\n' "${report#io.kvorum.}" "${report##*.}"
+      class=${report##*/TEST-}
+      class=${class%.xml}
+      printf '  %-70s ./kvorum test %s\n' "${class#io.kvorum.}" "${class##*.}"
+      # Repeat the first failure, because a long run's log may be cut to its end.
+      grep -v -e '^Tests run' -e $'^\tat [^i]' "${report%/*}/$class.txt" | grep -m1 -A15 '<<< ' | cut -c1-300 | sed 's/^/      /' || :
     done
   fi
   if [ "$left" -gt 0 ]; then

@@ -324,8 +324,10 @@ final class MembershipRules {
     if (listed.healthy()) {
       return "";
     }
-    if (s.failureDetector().of(learner) instanceof MemberDiagnosis.DataGone(String why)) {
-      return why;
+    MemberDiagnosis diagnosis = s.failureDetector().of(learner);
+    if (diagnosis instanceof MemberDiagnosis.DataGone
+        || (diagnosis instanceof MemberDiagnosis.Failed && hasLostItsNode(listed, learner))) {
+      return diagnosis.why();
     }
     // Prefer a time from the operator's own clock, because the API server's may differ.
     Instant limit =
@@ -336,6 +338,17 @@ final class MembershipRules {
             .plus(LEARNER_START_LIMIT);
     boolean late = !learner.answers() && !s.observed().now().isBefore(limit);
     return late ? "it did not start within " + LEARNER_START_LIMIT.toMinutes() + " minutes" : "";
+  }
+
+  /// A learner has no vote and blocks other new members, so a lost node is not waited for. One that
+  /// has never run and fits no node is different: the next one would not fit either.
+  private static boolean hasLostItsNode(ListedMember listed, ObservedMember learner) {
+    return learner.pod() instanceof PodState.Present pod
+        && switch (pod.node()) {
+          case NOT_READY, GONE -> true;
+          case UNBOUND -> !listed.entry().name().isEmpty();
+          case READY, UNKNOWN -> false;
+        };
   }
 
   /// Returns the step if the member's add or replace operation is running. Otherwise begins an add
