@@ -1,5 +1,6 @@
 package io.kvorum.node.storage.rocksdb;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import java.util.ArrayList;
@@ -80,13 +81,13 @@ final class RocksReader implements KvStore.Snapshot {
   @Override
   public KvStore.Cursor cursor(Space space, byte[] from, byte @Nullable [] to) {
     enter();
-    return new RocksCursor(this, space, from, to, new ReadOptions());
+    return new RocksCursor(this, space, from, to, true);
   }
 
   @Override
   public KvStore.Cursor passing(Space space, byte[] from, byte @Nullable [] to) {
     enter();
-    return new RocksCursor(this, space, from, to, new ReadOptions().setFillCache(false));
+    return new RocksCursor(this, space, from, to, false);
   }
 
   /// A snapshot already counts as a user of the store, so its reads finish even while the store is
@@ -131,26 +132,39 @@ final class RocksReader implements KvStore.Snapshot {
   }
 
   /// A native iterator with its bound.
+  ///
+  /// A cursor of a snapshot that keeps stepping becomes a scan: it reads the files in large pieces
+  /// and adds nothing to the cache. A seek ends the scan, because it would waste such a piece.
   private static final class RocksCursor implements KvStore.Cursor {
+    /// More than a count takes, see `KeyCounts`.
+    private static final int STEPS_BEFORE_SCAN = 1_100;
+
+    private static final long SCAN_READ_BYTES = 64 << 10;
 
     private final RocksReader reading;
     private final Space space;
     private final byte[] from;
     private final @Nullable Slice bound;
     private final ReadOptions options;
-    private final RocksIterator iterator;
+    private final boolean fillsCache;
+    private RocksIterator iterator;
+    private boolean isScan;
+
+    /// The steps since the last seek.
+    private long steps;
+
     private boolean started;
 
     /// Advancing a native iterator past its end crashes the process.
     private boolean ended;
 
-    /// @param options the cursor takes ownership of them
     RocksCursor(
-        RocksReader reading, Space space, byte[] from, byte @Nullable [] to, ReadOptions options) {
+        RocksReader reading, Space space, byte[] from, byte @Nullable [] to, boolean fillsCache) {
       this.reading = reading;
       this.space = space;
       this.from = from;
-      this.options = options;
+      this.fillsCache = fillsCache;
+      options = new ReadOptions().setFillCache(fillsCache);
       if (reading.snapshot != null) {
         options.setSnapshot(reading.snapshot);
       }
@@ -166,20 +180,37 @@ final class RocksReader implements KvStore.Snapshot {
       if (ended) {
         return false;
       }
-      if (started) {
-        iterator.next();
-      } else {
-        started = true;
-        iterator.seek(from);
+      if (!started) {
+        return seek(from);
       }
+      if (++steps == STEPS_BEFORE_SCAN && reading.snapshot != null) {
+        byte[] current = iterator.key();
+        reopen(true);
+        iterator.seek(current);
+        if (!isOnRow()) {
+          throw Invariant.unreachable("a snapshot keeps its rows");
+        }
+      }
+      iterator.next();
       return isOnRow();
     }
 
     @Override
     public boolean seek(byte[] key) {
       started = true;
+      steps = 0;
+      if (isScan) {
+        reopen(false);
+      }
       iterator.seek(Arrays.compareUnsigned(key, from) < 0 ? from : key);
       return isOnRow();
+    }
+
+    private void reopen(boolean asScan) {
+      isScan = asScan;
+      iterator.close();
+      options.setFillCache(fillsCache && !asScan).setReadaheadSize(asScan ? SCAN_READ_BYTES : 0);
+      iterator = reading.store.db().newIterator(reading.store.family(space), options);
     }
 
     /// An iterator also becomes invalid on a read error.

@@ -117,6 +117,30 @@ final class RocksDamageTest {
     assertThat(failed).containsExactlyInAnyOrder(Reading.values());
   }
 
+  /// A long walk reads the file in another way than a short one.
+  @Test
+  void damageFarIntoAScan_isNotItsEnd() throws IOException {
+    Path path = folder.resolve("long");
+    RocksStore sound = RocksStore.open(path, RocksFixture.SMALL, _ -> {});
+    KvStore.Batch batch = sound.newBatch();
+    var random = new SplittableRandom(1);
+    for (int i = 0; i < 4_000; i++) {
+      var value = new byte[100];
+      random.nextBytes(value);
+      batch.put(Space.LIVE, key(i), value);
+    }
+    sound.write(batch);
+    sound.flush();
+    sound.close();
+    damage(path, (int) Files.size(largest(path)) * 3 / 4);
+    RocksStore store = RocksStore.open(path, RocksFixture.SMALL, _ -> {});
+    assertThatThrownBy(() -> Reading.SNAPSHOT.read(store, path))
+        .isInstanceOfSatisfying(
+            StoreFailure.class,
+            failure -> assertThat(failure.kind()).isEqualTo(StoreFailure.Kind.DAMAGED));
+    store.close();
+  }
+
   private static void damage(Path path, int at) throws IOException {
     Path file = largest(path);
     byte[] content = Files.readAllBytes(file);

@@ -82,6 +82,28 @@ final class RocksStoreTest {
   }
 
   @Test
+  void cursor_thatBecomesAScan_keepsItsSnapshot_itsBounds_andItsPlace() {
+    RocksStore store = open();
+    for (int number = 1_000; number < 4_000; number++) {
+      put(store, String.valueOf(number), "old");
+    }
+    store.flush();
+    try (KvStore.Snapshot snapshot = store.snapshot();
+        KvStore.Cursor cursor = snapshot.cursor(Space.LIVE, bytes("1100"), bytes("3900"))) {
+      put(store, "3000", "new");
+      for (int round = 0; round < 2; round++) {
+        for (int number = 1_100; number < 3_900; number++) {
+          assertThat(number == 1_100 ? cursor.seek(bytes("0")) : cursor.next()).isTrue();
+          assertThat(cursor.key()).isEqualTo(bytes(String.valueOf(number)));
+          assertThat(cursor.value()).isEqualTo(bytes("old"));
+        }
+        assertThat(cursor.next()).isFalse();
+      }
+    }
+    store.close();
+  }
+
+  @Test
   void cursor_copiesRows_asFarAsThereIsRoom() {
     RocksStore store = open();
     put(store, "key", "value");
