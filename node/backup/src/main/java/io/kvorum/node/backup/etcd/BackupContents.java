@@ -17,6 +17,10 @@ import org.jspecify.annotations.Nullable;
 /// Reads the keys, accounts and leases of a backup.
 public final class BackupContents {
 
+  /// The TTL of a lease that keys name and no backup holds, because it began and ended between two.
+  /// The keys must still expire, and their holder needs time to return.
+  public static final long UNKNOWN_LEASE_SECONDS = 60;
+
   private final BoltFile file;
 
   /// What `snapshot status` prints.

@@ -4,6 +4,7 @@ import io.kvorum.node.backup.bolt.BoltRows;
 import io.kvorum.node.backup.bolt.BoltTotals;
 import io.kvorum.node.core.kv.read.ChangeSizes;
 import io.kvorum.node.core.kv.read.ChangeWalk;
+import io.kvorum.node.core.kv.read.KeyValueFormat;
 import io.kvorum.node.core.kv.read.ReadView;
 
 /// The changes in history order. If the current revision is above all of them, because a restore
@@ -43,7 +44,7 @@ final class ChangeRows implements BoltRows {
     long newest = 1;
     try (ChangeSizes changes = view.changeSizes()) {
       while (changes.next()) {
-        long row = EtcdRows.changeKeyBytes(changes) + (long) EtcdRows.changeValueBytes(changes);
+        long row = KeyValueFormat.revisionKeySize(changes) + (long) KeyValueFormat.size(changes);
         rows++;
         bytes += row;
         longest = Math.max(longest, row);
@@ -69,27 +70,27 @@ final class ChangeRows implements BoltRows {
 
   @Override
   public int keyBytes() {
-    return isOnLast ? EtcdRows.REVISION_BYTES : EtcdRows.changeKeyBytes(walk);
+    return isOnLast ? EtcdRows.REVISION_BYTES : KeyValueFormat.revisionKeySize(walk);
   }
 
   @Override
   public int valueBytes() {
-    return isOnLast ? 0 : EtcdRows.changeValueBytes(walk);
+    return isOnLast ? 0 : KeyValueFormat.size(walk);
   }
 
   @Override
   public void writeKey(byte[] into, int at) {
     if (isOnLast) {
-      EtcdRows.writeRevision(current, 0, into, at);
+      KeyValueFormat.writeRevision(current, 0, into, at);
     } else {
-      EtcdRows.writeChangeKey(walk, into, at);
+      KeyValueFormat.writeRevisionKey(walk, into, at);
     }
   }
 
   @Override
   public void writeValue(byte[] into, int at) {
     if (!isOnLast) {
-      EtcdRows.writeChangeValue(walk, into, at);
+      KeyValueFormat.write(walk, into, at);
     }
   }
 

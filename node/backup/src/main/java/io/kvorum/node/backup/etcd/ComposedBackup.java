@@ -12,7 +12,6 @@ import io.kvorum.node.core.kv.model.Lease;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -34,9 +33,6 @@ public record ComposedBackup(
     LeasesAndAccounts later,
     long compactRevision) {
 
-  /// The TTL of a lease that began and ended between two backups. Its keys must still expire.
-  private static final long UNKNOWN_TTL_SECONDS = 60;
-
   /// Writes the database and its hash.
   public void writeTo(OutputStream out) throws IOException {
     Map<byte[], byte[]> leases = known.bucket(EtcdBuckets.LEASE);
@@ -56,17 +52,18 @@ public record ComposedBackup(
                     LeasesAndAccounts.BUCKETS.contains(name) ? known.bucket(name) : copy(name));
           });
     }
-    MessageDigest digest = BackupFile.sha256();
-    BoltImage.layOut(buckets)
-        .writeTo((bytes, length) -> {
-          digest.update(bytes, 0, length);
-          try {
-            out.write(bytes, 0, length);
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-        });
-    out.write(digest.digest());
+    try (var hash = new BackgroundHash()) {
+      BoltImage.layOut(buckets)
+          .writeTo((bytes, length) -> {
+            hash.update(bytes, length);
+            try {
+              out.write(bytes, 0, length);
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
+      out.write(hash.finish());
+    }
   }
 
   /// Measures the history, and adds each lease that a key has at its end but `leases` lacks.
@@ -91,7 +88,7 @@ public record ComposedBackup(
     }
     Map<byte[], byte[]> laterLeases = later.bucket(EtcdBuckets.LEASE);
     for (long id : unknown.values()) {
-      byte[] guess = EtcdRows.leaseValue(new Lease(id, UNKNOWN_TTL_SECONDS, 0));
+      byte[] guess = EtcdRows.leaseValue(new Lease(id, BackupContents.UNKNOWN_LEASE_SECONDS, 0));
       leases.put(EtcdRows.number(id), laterLeases.getOrDefault(EtcdRows.number(id), guess));
     }
     return totals;

@@ -7,19 +7,15 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.node.core.kv.model.Alarm;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Lease;
-import io.kvorum.node.core.kv.read.ChangeWalk;
 import io.kvorum.node.core.kv.read.HistoryWalk;
-import io.kvorum.node.core.kv.read.WalkedChange;
+import io.kvorum.node.core.kv.read.KeyValueFormat;
 import io.kvorum.node.proto.etcd.AlarmMember;
 import io.kvorum.node.proto.etcd.AlarmType;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 
 /// etcd's row formats.
 ///
@@ -32,20 +28,8 @@ final class EtcdRows {
 
   static final byte[] NOTHING = new byte[0];
 
-  static final int REVISION_BYTES = 17;
+  static final int REVISION_BYTES = KeyValueFormat.REVISION_BYTES;
   static final int MAX_CHANGE_KEY_BYTES = REVISION_BYTES + 1;
-
-  /// The tags of `mvccpb.KeyValue`, in the order of their fields.
-  private static final byte KEY_TAG = 0x0A;
-
-  private static final byte CREATE_TAG = 0x10;
-  private static final byte MOD_TAG = 0x18;
-  private static final byte VERSION_TAG = 0x20;
-  private static final byte VALUE_TAG = 0x2A;
-  private static final byte LEASE_TAG = 0x30;
-
-  private static final VarHandle LONG =
-      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
   private static final int LEASE_ID = 1;
   private static final int LEASE_GRANTED = 2;
@@ -59,7 +43,7 @@ final class EtcdRows {
 
   static byte[] revision(long main, long sub) {
     var revision = new byte[REVISION_BYTES];
-    writeRevision(main, sub, revision, 0);
+    KeyValueFormat.writeRevision(main, sub, revision, 0);
     return revision;
   }
 
@@ -73,79 +57,6 @@ final class EtcdRows {
 
   private static boolean isDeletion(byte[] key) {
     return key.length == REVISION_BYTES + 1 && key[REVISION_BYTES] == 't';
-  }
-
-  static int changeKeyBytes(WalkedChange change) {
-    return change.isDeletion() ? REVISION_BYTES + 1 : REVISION_BYTES;
-  }
-
-  static void writeChangeKey(WalkedChange change, byte[] into, int at) {
-    writeRevision(change.main(), change.sub(), into, at);
-    if (change.isDeletion()) {
-      into[at + REVISION_BYTES] = 't';
-    }
-  }
-
-  static void writeRevision(long main, long sub, byte[] into, int at) {
-    LONG.set(into, at, main);
-    into[at + Long.BYTES] = '_';
-    LONG.set(into, at + Long.BYTES + 1, sub);
-  }
-
-  /// The length of the change's `mvccpb.KeyValue`. As always in protobuf, fields that are zero or
-  /// empty are left out.
-  static int changeValueBytes(WalkedChange change) {
-    int bytes = fieldBytes(change.keyLength()) + change.keyLength();
-    if (change.isDeletion()) {
-      return bytes;
-    }
-    int value = change.valueLength();
-    return bytes
-        + fieldBytes(change.createRevision())
-        + fieldBytes(change.main())
-        + fieldBytes(change.version())
-        + fieldBytes(value)
-        + value
-        + fieldBytes(change.lease());
-  }
-
-  /// The size of a field: a one-byte tag and a varint, or nothing for zero.
-  private static int fieldBytes(long number) {
-    return number == 0 ? 0 : 1 + CodedOutputStream.computeUInt64SizeNoTag(number);
-  }
-
-  static void writeChangeValue(ChangeWalk change, byte[] into, int at) {
-    int end = field(KEY_TAG, change.keyLength(), into, at);
-    change.copyKey(into, end);
-    end += change.keyLength();
-    if (change.isDeletion()) {
-      return;
-    }
-    end = field(CREATE_TAG, change.createRevision(), into, end);
-    end = field(MOD_TAG, change.main(), into, end);
-    end = field(VERSION_TAG, change.version(), into, end);
-    end = field(VALUE_TAG, change.valueLength(), into, end);
-    change.copyValue(into, end);
-    end += change.valueLength();
-    field(LEASE_TAG, change.lease(), into, end);
-  }
-
-  /// Writes a field unless it is zero.
-  ///
-  /// @return the offset after the field
-  private static int field(byte tag, long number, byte[] into, int at) {
-    if (number == 0) {
-      return at;
-    }
-    int next = at;
-    into[next++] = tag;
-    long rest = number;
-    while ((rest & ~0x7FL) != 0) {
-      into[next++] = (byte) (rest | 0x80);
-      rest >>>= 7;
-    }
-    into[next++] = (byte) rest;
-    return next;
   }
 
   static HistoryWalk.Change change(byte[] key, byte[] value) {

@@ -1,9 +1,11 @@
 package io.kvorum.node.server.api;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.TextFormat;
+import io.grpc.BindableService;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.auth.Access;
@@ -24,7 +26,6 @@ import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
-import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.RangeStreamResponse;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
@@ -35,11 +36,10 @@ import org.jspecify.annotations.Nullable;
 /// The KV service: range, put, delete, transactions and compaction.
 ///
 /// Handlers run on the event loop. They validate the request, submit it and return.
-public final class KvService extends KVGrpc.KVImplBase {
-  private static final int MAX_LOGGED_KEY_BYTES = 256;
-
+public final class KvService implements BindableService {
   private final Backend backend;
   private final Admission admission;
+  private final Listings listings;
   private final int maxTxnOperations;
   private final Removals removals;
 
@@ -49,71 +49,43 @@ public final class KvService extends KVGrpc.KVImplBase {
     void whenFinished(long revision, Runnable done);
   }
 
-  public KvService(Backend backend, Admission admission, int maxTxnOperations, Removals removals) {
+  public KvService(
+      Backend backend,
+      Admission admission,
+      Listings listings,
+      int maxTxnOperations,
+      Removals removals) {
     this.backend = backend;
     this.admission = admission;
+    this.listings = listings;
     this.maxTxnOperations = maxTxnOperations;
     this.removals = removals;
   }
 
-  // ---- Reads
-
   @Override
-  public void range(RangeRequest request, StreamObserver<RangeResponse> client) {
-    backend.counters().ranges.increment();
-    Optional<RangeQuery> readable = readable(request, client);
-    if (readable.isEmpty()) {
-      return;
-    }
-    RangeQuery query = readable.get();
-    var read =
-        new ViewRead<>(backend, client) {
-          @Override
-          protected long maxRows(ReadView view) {
-            return view.maxRowsOf(query);
-          }
-
-          @Override
-          protected int requestBytes() {
-            return query.key().length() + query.rangeEnd().length();
-          }
-
-          @Override
-          protected @Nullable AuthRefusal refusal(Access access, ReadView view) {
-            return access.query(query);
-          }
-
-          @Override
-          protected Outcome read(ReadView view, ResponseBudget room) {
-            return view.range(query, backend.pageCounts(), room);
-          }
-
-          @Override
-          protected void respond(RangeResponse response) {
-            super.respond(response);
-            long nanos = System.nanoTime() - beganNanos;
-            backend.counters().rangesAnswered.took(nanos);
-            backend.readServed(nanos, () -> describe(request));
-          }
-
-          @Override
-          public void fail(ApiError error) {
-            super.fail(error);
-            backend.counters().rangesRefused.took(System.nanoTime() - beganNanos);
-          }
-
-          @Override
-          protected RangeResponse response(Outcome.Success success) {
-            if (success instanceof Outcome.Ranged ranged) {
-              return ResponseWriter.range(header(ranged.revision()), ranged.result());
-            }
-            throw Invariant.unreachable("a range is answered by a range");
-          }
-        };
-    read.start(request.getSerializable());
+  public ServerServiceDefinition bindService() {
+    MethodDescriptor<RangeRequest, EncodedRange> range =
+        EncodedMarshaller.forMethod(KVGrpc.getRangeMethod());
+    return ServerServiceDefinition.builder(KVGrpc.SERVICE_NAME)
+        .addMethod(range, ServerCalls.asyncUnaryCall(this::range))
+        .addMethod(
+            KVGrpc.getRangeStreamMethod(), ServerCalls.asyncServerStreamingCall(this::rangeStream))
+        .addMethod(KVGrpc.getPutMethod(), ServerCalls.asyncUnaryCall(this::put))
+        .addMethod(KVGrpc.getDeleteRangeMethod(), ServerCalls.asyncUnaryCall(this::deleteRange))
+        .addMethod(KVGrpc.getTxnMethod(), ServerCalls.asyncUnaryCall(this::txn))
+        .addMethod(KVGrpc.getCompactMethod(), ServerCalls.asyncUnaryCall(this::compact))
+        .build();
   }
 
-  @Override
+  // ---- Reads
+
+  public void range(RangeRequest request, StreamObserver<EncodedRange> client) {
+    backend.counters().ranges.increment();
+    readable(request, client)
+        .ifPresent(query ->
+            new RangeCall(backend, listings, query, client).start(request.getSerializable()));
+  }
+
   public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> client) {
     backend.counters().ranges.increment();
     String refusal = RangeStream.refusal(request);
@@ -128,17 +100,6 @@ public final class KvService extends KVGrpc.KVImplBase {
                 query,
                 request.getSerializable(),
                 (ServerCallStreamObserver<RangeStreamResponse>) client));
-  }
-
-  /// The range in the notation of etcd's log.
-  private static String describe(RangeRequest request) {
-    return "key:\"%s\" range_end:\"%s\" limit:%d"
-        .formatted(
-            printable(request.getKey()), printable(request.getRangeEnd()), request.getLimit());
-  }
-
-  private static String printable(ByteString key) {
-    return TextFormat.escapeBytes(key.substring(0, Math.min(key.size(), MAX_LOGGED_KEY_BYTES)));
   }
 
   /// Returns the query, or empty if the request was rejected and the client has its error.
@@ -164,7 +125,6 @@ public final class KvService extends KVGrpc.KVImplBase {
 
   // ---- Writes
 
-  @Override
   public void put(PutRequest request, StreamObserver<PutResponse> client) {
     backend.counters().puts.increment();
     Command.Put command = CommandReader.put(request);
@@ -182,7 +142,6 @@ public final class KvService extends KVGrpc.KVImplBase {
         });
   }
 
-  @Override
   public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> client) {
     backend.counters().deletes.increment();
     propose(
@@ -198,7 +157,6 @@ public final class KvService extends KVGrpc.KVImplBase {
         });
   }
 
-  @Override
   public void txn(TxnRequest request, StreamObserver<TxnResponse> client) {
     backend.counters().transactions.increment();
     Command.Txn command;
@@ -271,7 +229,6 @@ public final class KvService extends KVGrpc.KVImplBase {
     read.start(serializable);
   }
 
-  @Override
   public void compact(CompactionRequest request, StreamObserver<CompactionResponse> client) {
     propose(
         new Command.Compact(request.getRevision()),

@@ -2,7 +2,6 @@ package io.kvorum.node.server.api;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeQuery;
 import io.kvorum.node.core.kv.model.RangeResult;
@@ -175,7 +174,7 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
     }
     call.onNext(message);
     keys = nextKeys(message.getSerializedSize());
-    rest = from(result.kvs().getLast().key().next(), revision);
+    rest = rest.withKey(result.kvs().getLast().key().next()).withRevision(revision);
     return true;
   }
 
@@ -183,18 +182,5 @@ final class RangeStream extends UnaryCall<RangeStreamResponse> {
     return bytes < MESSAGE_BYTES / 2
         ? (int) Math.min(2L * keys, MESSAGE_BYTES)
         : Math.max(1, (int) ((long) keys * MESSAGE_BYTES / bytes));
-  }
-
-  private RangeQuery from(Bytes key, long revision) {
-    return new RangeQuery(
-        key,
-        rest.rangeEnd(),
-        rest.limit(),
-        revision,
-        rest.order(),
-        rest.target(),
-        rest.keysOnly(),
-        rest.countOnly(),
-        rest.filter());
   }
 }

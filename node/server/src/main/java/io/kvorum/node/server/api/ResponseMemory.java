@@ -41,6 +41,16 @@ public final class ResponseMemory {
     return new Share();
   }
 
+  /// Returns a share for a page that no client has asked for yet. It takes an eighth at most.
+  Share shareForReadingAhead() {
+    return new Share().upTo(capacity / 8);
+  }
+
+  /// Whether a page of this size may be read ahead. Most of the budget stays for real requests.
+  synchronized boolean mayReadAhead(long pageBytes) {
+    return pageBytes <= capacity / 8 && taken <= capacity / 4;
+  }
+
   /// Offers a read to a queue. A queued read holds its request until it runs, even if the client
   /// disconnects, so a large request is charged to this budget.
   ///
@@ -97,6 +107,10 @@ public final class ResponseMemory {
     synchronized Share upTo(long maxBytes) {
       limit = maxBytes;
       return this;
+    }
+
+    synchronized long needed() {
+      return needed;
     }
 
     synchronized boolean exceededLimit() {

@@ -62,6 +62,11 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
 
   protected abstract Outcome read(ReadView view, ResponseBudget room);
 
+  /// Reads on a slow reader, which may wait.
+  Outcome readSlowly(ReadView view, ResponseMemory.Share room) {
+    return read(view, room);
+  }
+
   protected abstract T response(Outcome.Success success);
 
   /// Reads as soon as the state is fresh enough.
@@ -95,7 +100,7 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
     long maxBytes = rows <= 1 ? Long.MAX_VALUE : MAX_BYTES_ON_EVENT_LOOP;
     boolean moved = false;
     try {
-      if (rows > MAX_ROWS_ON_EVENT_LOOP || !maybeServe(view, maxBytes)) {
+      if (rows > MAX_ROWS_ON_EVENT_LOOP || !maybeServe(view, maxBytes, false)) {
         moved =
             backend
                 .responseMemory()
@@ -113,14 +118,14 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
 
   private void serveSlowly(ReadView view) {
     try {
-      boolean _ = maybeServe(view, Long.MAX_VALUE);
+      boolean _ = maybeServe(view, Long.MAX_VALUE, true);
     } finally {
       release(view);
     }
   }
 
   /// Answers the call, unless the response would be larger than `maxBytes`.
-  private boolean maybeServe(ReadView view, long maxBytes) {
+  private boolean maybeServe(ReadView view, long maxBytes, boolean slowly) {
     if (!isOpen()) {
       return true;
     }
@@ -132,7 +137,8 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
       fail(refusal);
       return true;
     }
-    Outcome outcome = read(view, memory.upTo(maxBytes));
+    ResponseMemory.Share room = memory.upTo(maxBytes);
+    Outcome outcome = slowly ? readSlowly(view, room) : read(view, room);
     if (memory.exceededLimit()) {
       memory.reset();
       return false;

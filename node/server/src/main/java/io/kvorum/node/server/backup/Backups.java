@@ -4,14 +4,13 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.node.backup.bolt.BoltImage;
-import io.kvorum.node.backup.etcd.BackupFile;
+import io.kvorum.node.backup.etcd.BackgroundHash;
 import io.kvorum.node.backup.etcd.EtcdBuckets;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.proto.etcd.SnapshotResponse;
 import io.kvorum.node.server.api.DowngradeJob;
 import io.kvorum.node.server.snapshot.StateHolder;
 import io.kvorum.node.server.status.DurationHistogram;
-import java.security.MessageDigest;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -49,9 +48,11 @@ public final class Backups {
     long began = System.nanoTime();
     BoltImage image = image(view, apiVersion);
     LOG.info("sending a backup of {} bytes at revision {}", image.sizeBytes(), view.revision());
-    var stream = new Stream(call, image.sizeBytes());
-    image.writeTo(stream::accept);
-    stream.end();
+    try (var hash = new BackgroundHash()) {
+      var stream = new Stream(call, hash, image.sizeBytes());
+      image.writeTo(stream::accept);
+      stream.end();
+    }
     long took = System.nanoTime() - began;
     timings.took(took);
     LOG.info("sent the backup in {} ms", TimeUnit.NANOSECONDS.toMillis(took));
@@ -67,18 +68,19 @@ public final class Backups {
   /// Splits the file into messages, at the client's pace.
   private final class Stream {
     private final BackupCall<SnapshotResponse> call;
-    private final MessageDigest hash = BackupFile.sha256();
+    private final BackgroundHash hash;
     private long remaining;
     private ByteString waiting = ByteString.EMPTY;
 
-    Stream(BackupCall<SnapshotResponse> call, long sizeBytes) {
+    Stream(BackupCall<SnapshotResponse> call, BackgroundHash hash, long sizeBytes) {
+      this.hash = hash;
       this.call = call;
       remaining = sizeBytes;
     }
 
     /// Takes ownership of the array, which is sent without a copy.
     void accept(byte[] bytes, int length) {
-      hash.update(bytes, 0, length);
+      hash.update(bytes, length);
       for (int from = 0; from < length; from += MAX_MESSAGE_BYTES / 2) {
         int piece = Math.min(MAX_MESSAGE_BYTES / 2, length - from);
         waiting = waiting.concat(UnsafeByteOperations.unsafeWrap(bytes, from, piece));
@@ -90,7 +92,7 @@ public final class Backups {
 
     void end() {
       sendWaiting();
-      send(UnsafeByteOperations.unsafeWrap(hash.digest()));
+      send(UnsafeByteOperations.unsafeWrap(hash.finish()));
     }
 
     private void sendWaiting() {

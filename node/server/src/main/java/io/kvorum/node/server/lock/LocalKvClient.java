@@ -18,6 +18,7 @@ import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
+import io.kvorum.node.server.api.EncodedRange;
 import io.kvorum.node.server.api.KvService;
 import io.kvorum.node.server.lease.LeaseService;
 import io.kvorum.node.server.watch.LocalWatch;
@@ -58,7 +59,7 @@ final class LocalKvClient {
   /// Reads a range. Reads have no side effects, so this one is interruptible.
   RangeResponse range(RangeRequest request) throws InterruptedException {
     try {
-      return this.<RangeResponse>begin(client -> parts.keys().range(request, client)).get();
+      return this.<EncodedRange>begin(client -> parts.keys().range(request, client)).get().decode();
     } catch (ExecutionException failed) {
       throw failure(failed);
     }

@@ -29,6 +29,7 @@ import io.kvorum.node.runtime.limits.HeapGrowth;
 import io.kvorum.node.server.api.Admission;
 import io.kvorum.node.server.api.ClusterService;
 import io.kvorum.node.server.api.KvService;
+import io.kvorum.node.server.api.Listings;
 import io.kvorum.node.server.api.OpenStreams;
 import io.kvorum.node.server.api.PreconditionInterceptor;
 import io.kvorum.node.server.archive.ArchiveDriver;
@@ -124,6 +125,7 @@ final class MemberParts {
   final PeerNetwork network;
   final SnapshotSender snapshotSender;
   private final SnapshotFetch snapshotFetch;
+  private final Listings listings;
   final StateHashes hashes;
   final StateComparison comparison;
   final ApplyStage apply;
@@ -210,6 +212,7 @@ final class MemberParts {
             raftStage,
             backend.counters(),
             failed);
+    listings = new Listings(backend.pageCounts(), backend.responseMemory());
     hashes = new StateHashes(backend);
     comparison =
         new StateComparison(
@@ -369,7 +372,11 @@ final class MemberParts {
     var gate = new PreconditionInterceptor(backend);
     var keys =
         new KvService(
-            backend, admission, config.limits().maxTxnOperations(), compaction::whenFinished);
+            backend,
+            admission,
+            listings,
+            config.limits().maxTxnOperations(),
+            compaction::whenFinished);
     var leaseService = new LeaseService(backend, admission, lessor, leases, streams);
     var concurrency = new ConcurrencyServices(backend, keys, leaseService, hub, streams);
     Stream<BindableService> own =
@@ -477,6 +484,7 @@ final class MemberParts {
     compaction.close();
     hub.close();
     slowReaders.shutdownNow();
+    listings.close();
     hashes.close();
     authentication.close();
     watchReader.shutdownNow();

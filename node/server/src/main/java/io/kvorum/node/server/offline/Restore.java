@@ -34,9 +34,6 @@ import java.util.List;
 ///
 /// [RestoreTarget] keeps a member from starting on an interrupted restore.
 final class Restore {
-  /// The least TTL of a lease that keys name and the backup lacks. Its holder needs time to return.
-  private static final long MIN_UNKNOWN_LEASE_SECONDS = 60;
-
   private static final int COMPACTION_STEP_CHANGES = 10_000;
 
   private final Options options;
@@ -161,7 +158,7 @@ final class Restore {
     var leases = new ArrayList<Lease>(saved.size());
     saved.forEach(lease -> leases.add(withGrace(lease)));
     long[] known = saved.stream().mapToLong(Lease::id).sorted().toArray();
-    long seconds = Math.max(options.leaseGraceSeconds(), MIN_UNKNOWN_LEASE_SECONDS);
+    long seconds = Math.max(options.leaseGraceSeconds(), BackupContents.UNKNOWN_LEASE_SECONDS);
     for (long id : attached) {
       if (Arrays.binarySearch(known, id) < 0) {
         leases.add(new Lease(id, seconds, 0));

@@ -48,7 +48,6 @@ record SavedBackup(long sizeBytes, String sha256) {
 
   private static SavedBackup write(BoltImage image, Path part, ProgressLines progress)
       throws IOException {
-    MessageDigest ofDatabase = BackupFile.sha256();
     MessageDigest ofFile = BackupFile.sha256();
     try (FileChannel channel =
         FileChannel.open(
@@ -61,13 +60,18 @@ record SavedBackup(long sizeBytes, String sha256) {
             append(channel, ByteBuffer.wrap(bytes, 0, length), part);
             progress.advance(length);
           };
-      image.writeTo((bytes, length) -> {
-        ofDatabase.update(bytes, 0, length);
-        sink.accept(bytes, length);
-      });
-      sink.accept(ofDatabase.digest(), BackupFile.HASH_BYTES);
+      image.writeTo(sink);
+      sink.accept(hashSoFar(ofFile), BackupFile.HASH_BYTES);
       channel.force(true);
       return new SavedBackup(channel.size(), HexFormat.of().formatHex(ofFile.digest()));
+    }
+  }
+
+  private static byte[] hashSoFar(MessageDigest digest) {
+    try {
+      return ((MessageDigest) digest.clone()).digest();
+    } catch (CloneNotSupportedException e) {
+      throw new IllegalStateException("cannot copy the state of SHA-256", e);
     }
   }
 

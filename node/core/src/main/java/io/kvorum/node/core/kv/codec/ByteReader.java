@@ -120,8 +120,14 @@ public final class ByteReader {
 
   /// Reads the remaining bytes.
   public Bytes rest() {
-    Bytes bytes = Bytes.wrap(Arrays.copyOfRange(array, at, array.length));
-    at = array.length;
+    return restUpTo(array.length);
+  }
+
+  /// Reads the bytes before the offset `end`.
+  public Bytes restUpTo(int end) {
+    check(at <= end && end <= array.length, "truncated (position, end)", at, end);
+    Bytes bytes = Bytes.wrap(Arrays.copyOfRange(array, at, end));
+    at = end;
     return bytes;
   }
 

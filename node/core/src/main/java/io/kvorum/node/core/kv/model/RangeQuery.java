@@ -59,6 +59,11 @@ public record RangeQuery(
         key, rangeEnd, 0, 0, SortOrder.NONE, SortTarget.KEY, false, false, RevisionFilter.NONE);
   }
 
+  public RangeQuery withKey(Bytes newKey) {
+    return new RangeQuery(
+        newKey, rangeEnd, limit, revision, order, target, keysOnly, countOnly, filter);
+  }
+
   public RangeQuery withLimit(long newLimit) {
     return new RangeQuery(
         key, rangeEnd, newLimit, revision, order, target, keysOnly, countOnly, filter);

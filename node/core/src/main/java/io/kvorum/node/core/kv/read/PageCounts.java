@@ -12,6 +12,9 @@ public final class PageCounts {
   /// Clients that page at the same time are few; each needs one entry.
   private static final int CAPACITY = 1_024;
 
+  /// A client may send keys of a megabyte, and the cache must not hold those.
+  public static final int MAX_KEY_BYTES = 4 << 10;
+
   private record Page(long revision, Bytes key, Bytes rangeEnd) {}
 
   private final Map<Page, Long> counts =
@@ -23,7 +26,9 @@ public final class PageCounts {
       };
 
   synchronized void remember(long revision, Bytes key, Bytes rangeEnd, long count) {
-    counts.put(new Page(revision, key, rangeEnd), count);
+    if (key.length() + rangeEnd.length() <= MAX_KEY_BYTES) {
+      counts.put(new Page(revision, key, rangeEnd), count);
+    }
   }
 
   /// The number of keys at the revision from `key` up to the end of the range, or -1 if it is not

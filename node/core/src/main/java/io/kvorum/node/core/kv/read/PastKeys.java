@@ -1,12 +1,12 @@
 package io.kvorum.node.core.kv.read;
 
+import io.kvorum.node.core.kv.codec.ByteReader;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// The keys that existed at an earlier revision: for each key, the newest version up to that
@@ -15,10 +15,6 @@ import org.jspecify.annotations.Nullable;
 /// @param revision the revision that is read, not below the compact revision
 /// @param current the revision that `present` shows
 public record PastKeys(PresentKeys present, long revision, long current) implements Keyspace {
-
-  /// Counting from the later changes holds the changed keys in memory. Above this limit, the range
-  /// is walked instead.
-  private static final int MAX_CHANGED_KEYS = 100_000;
 
   @Override
   public @Nullable StoredVersion get(Bytes key) {
@@ -42,37 +38,31 @@ public record PastKeys(PresentKeys present, long revision, long current) impleme
   @Override
   public long count(KeyRange range) {
     long now = present.count(range);
-    long changes = current - revision;
-    if (changes <= now && changes <= MAX_CHANGED_KEYS) {
-      TreeSet<Bytes> changed = changedSince(range);
-      if (changed != null) {
-        return now + difference(changed);
-      }
-    }
-    return KeyWalk.count(this, range);
+    return current - revision <= now ? now - addedSince(range) : KeyWalk.count(this, range);
   }
 
-  private @Nullable TreeSet<Bytes> changedSince(KeyRange range) {
-    var changed = new TreeSet<Bytes>();
+  /// The keys created in the range since the revision, less those deleted.
+  private long addedSince(KeyRange range) {
+    long added = 0;
+    var row = new RowBuffer(0);
     byte[] from = Rows.historyKey(revision + 1, 0);
     byte[] to = Rows.historyKey(current + 1, 0);
     try (KvStore.Cursor history = present.reader().cursor(Space.HISTORY, from, to)) {
       while (history.next()) {
-        Bytes key = Rows.history(history.key(), history.value()).key();
-        if (range.wants(key) && changed.add(key) && changed.size() > MAX_CHANGED_KEYS) {
-          return null;
+        row.cutTo(0);
+        row.addValue(history);
+        int change =
+            switch (Rows.kind(row.array()[0])) {
+              case CREATE -> 1;
+              case UPDATE -> 0;
+              case DELETE -> -1;
+            };
+        if (change != 0 && range.wants(new ByteReader(row.array(), 1).restUpTo(row.used()))) {
+          added += change;
         }
       }
     }
-    return changed;
-  }
-
-  private long difference(TreeSet<Bytes> changed) {
-    long difference = 0;
-    for (Bytes key : changed) {
-      difference += (get(key) == null ? 0 : 1) - (present.get(key) == null ? 0 : 1);
-    }
-    return difference;
+    return added;
   }
 
   /// The version under the cursor; null for a tombstone.

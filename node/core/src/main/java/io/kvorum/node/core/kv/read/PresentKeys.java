@@ -6,6 +6,7 @@ import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// The keys that exist at the current revision.
@@ -29,7 +30,14 @@ public record PresentKeys(KvStore.Reader reader, KeyCounts counts) implements Ke
     return counts.count(range, part -> KeyWalk.count(this, part));
   }
 
-  private record LiveWalk(KvStore.Cursor cursor) implements KeyWalk {
+  /// Reads rows through one buffer: an array costs several times as much if native code makes it.
+  private static final class LiveWalk implements KeyWalk {
+    private final KvStore.Cursor cursor;
+    private final RowBuffer buffer = new RowBuffer(0);
+
+    LiveWalk(KvStore.Cursor cursor) {
+      this.cursor = cursor;
+    }
 
     @Override
     public boolean next() {
@@ -38,12 +46,16 @@ public record PresentKeys(KvStore.Reader reader, KeyCounts counts) implements Ke
 
     @Override
     public Bytes key() {
-      return Bytes.wrap(cursor.key());
+      buffer.cutTo(0);
+      buffer.addKey(cursor);
+      return Bytes.wrap(Arrays.copyOf(buffer.array(), buffer.used()));
     }
 
     @Override
     public StoredVersion stored() {
-      return Rows.live(cursor.value());
+      buffer.cutTo(0);
+      buffer.addValue(cursor);
+      return Rows.live(buffer.array(), buffer.used());
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.store.StoredVersion;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Answers range queries from a keyspace: it counts, filters, sorts and limits, in that order.
@@ -18,11 +19,14 @@ public final class RangeRead {
   private final Keyspace keys;
   private final RangeQuery query;
   private final ResponseBudget room;
+  private final Consumer<KeyValue> sink;
 
-  private RangeRead(Keyspace keys, RangeQuery query, ResponseBudget room) {
+  /// @param sink gets the key-values in order; the result then lists none
+  RangeRead(Keyspace keys, RangeQuery query, ResponseBudget room, Consumer<KeyValue> sink) {
     this.keys = keys;
     this.query = query;
     this.room = room;
+    this.sink = sink;
   }
 
   /// Answers from the keys at the revision; null if the response does not fit in the budget.
@@ -34,17 +38,23 @@ public final class RangeRead {
       long revision,
       @Nullable PageCounts counts,
       ResponseBudget room) {
+    var kvs = new ArrayList<KeyValue>();
+    RangeResult result = new RangeRead(keys, query, room, kvs::add).read(revision, counts);
+    return result == null ? null : new RangeResult(kvs, result.more(), result.count());
+  }
+
+  /// Like [#answer], but passes the key-values to the sink.
+  @Nullable RangeResult read(long revision, @Nullable PageCounts counts) {
     if (query.range().isEmpty()) {
       return new RangeResult(List.of(), false, 0);
     }
     if (!query.rangeEnd().isEmpty() && query.countOnly()) {
       return new RangeResult(List.of(), false, count(keys, query, revision, counts));
     }
-    var read = new RangeRead(keys, query, room);
     if (query.rangeEnd().isEmpty()) {
-      return read.single();
+      return single();
     }
-    return query.endsAtLimit() ? read.page(revision, counts) : read.whole();
+    return query.isInKeyOrder() && query.filter().isNone() ? page(revision, counts) : whole();
   }
 
   /// A dry run: reads the rows that `answer` would read, and discards them.
@@ -73,37 +83,45 @@ public final class RangeRead {
     if (query.countOnly() || !query.filter().passes(kv)) {
       return new RangeResult(List.of(), false, 1);
     }
+    return maybePass(kv) ? new RangeResult(List.of(), false, 1) : null;
+  }
+
+  private boolean maybePass(KeyValue kv) {
     KeyValue shown = shape(kv);
-    return room.maybeTake(shown) ? new RangeResult(List.of(shown), false, 1) : null;
+    if (!room.maybeTake(shown)) {
+      return false;
+    }
+    sink.accept(shown);
+    return true;
   }
 
   /// Stops walking at the limit, and computes the count separately.
   private @Nullable RangeResult page(long revision, @Nullable PageCounts counts) {
-    var kvs = new ArrayList<KeyValue>();
+    long limit = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
+    long passed = 0;
     boolean more = false;
     Bytes last = query.key();
     try (KeyWalk walk = keys.walk(query.range())) {
       while (walk.next()) {
-        if (kvs.size() == query.limit()) {
+        if (passed == limit) {
           more = true;
           break;
         }
         last = walk.key();
-        KeyValue shown = shape(walk.stored().of(last));
-        if (!room.maybeTake(shown)) {
+        if (!maybePass(walk.stored().of(last))) {
           return null;
         }
-        kvs.add(shown);
+        passed++;
       }
     }
     if (!more) {
-      return new RangeResult(kvs, false, kvs.size());
+      return new RangeResult(List.of(), false, passed);
     }
     long count = count(keys, query, revision, counts);
     if (counts != null) {
-      counts.remember(revision, last.next(), query.rangeEnd(), count - kvs.size());
+      counts.remember(revision, last.next(), query.rangeEnd(), count - passed);
     }
-    return new RangeResult(kvs, true, count);
+    return new RangeResult(List.of(), true, count);
   }
 
   private static long count(
@@ -130,7 +148,8 @@ public final class RangeRead {
       }
     }
     boolean more = query.limit() > 0 && passed > query.limit();
-    return new RangeResult(first.inOrder().stream().map(this::shape).toList(), more, count);
+    first.inOrder().forEach(kv -> sink.accept(shape(kv)));
+    return new RangeResult(List.of(), more, count);
   }
 
   private KeyValue shape(KeyValue kv) {

@@ -7,6 +7,7 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Compare;
 import io.kvorum.node.core.kv.model.EventQuery;
 import io.kvorum.node.core.kv.model.KeyRange;
+import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.NamedRecord;
 import io.kvorum.node.core.kv.model.Operation;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -114,13 +116,42 @@ public final class ReadView implements AutoCloseable {
     return ranged == null ? new Outcome.AnswerTooLarge() : ranged;
   }
 
+  /// Answers a range as above, but passes its key-values to the sink. The result lists none.
+  public Outcome range(
+      RangeQuery query, PageCounts counts, ResponseBudget room, Consumer<KeyValue> sink) {
+    Outcome.Failure refusal = readable().refusal(query.revision());
+    if (refusal != null) {
+      return refusal;
+    }
+    long read = revisionOf(query);
+    RangeResult result = new RangeRead(keysOf(read), query, room, sink).read(read, counts);
+    return result == null ? new Outcome.AnswerTooLarge() : new Outcome.Ranged(revision(), result);
+  }
+
   /// Returns null if the response does not fit in the budget.
   Outcome.@Nullable Ranged maybeRanged(RangeQuery query, PageCounts counts, ResponseBudget room) {
-    boolean isPast = query.revision() > 0 && query.revision() < revision();
-    Keyspace keys = isPast ? past(query.revision()) : present;
-    long read = isPast ? query.revision() : revision();
-    RangeResult result = RangeRead.answer(keys, query, read, counts, room);
+    long read = revisionOf(query);
+    RangeResult result = RangeRead.answer(keysOf(read), query, read, counts, room);
     return result == null ? null : new Outcome.Ranged(revision(), result);
+  }
+
+  /// The revision that a query reads, if this view can answer it.
+  public long revisionOf(RangeQuery query) {
+    return query.revision() > 0 ? Math.min(query.revision(), revision()) : revision();
+  }
+
+  private Keyspace keysOf(long readable) {
+    return readable < revision() ? past(readable) : present;
+  }
+
+  /// Whether a range has any keys at a readable revision.
+  public boolean hasKeys(KeyRange range, long revision) {
+    if (range.isEmpty()) {
+      return false;
+    }
+    try (KeyWalk walk = keysOf(revision).walk(range)) {
+      return walk.next();
+    }
   }
 
   /// Answers a transaction that only reads: `TxnDone`, the failure of one of its ranges,

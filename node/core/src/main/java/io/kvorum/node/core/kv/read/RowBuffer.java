@@ -7,7 +7,7 @@ import java.util.Arrays;
 /// rows run without allocating.
 final class RowBuffer {
 
-  private static final int INITIAL_BYTES = 16 << 10;
+  private static final int INITIAL_BYTES = 512;
 
   private final int maxBytes;
   private byte[] array = new byte[INITIAL_BYTES];
@@ -30,6 +30,16 @@ final class RowBuffer {
   /// Truncates the buffer to this length.
   void cutTo(int length) {
     used = length;
+  }
+
+  /// Appends the cursor's key, regardless of the limit.
+  void addKey(KvStore.Cursor cursor) {
+    int length = cursor.key(array, used);
+    if (length > array.length - used) {
+      grow(Math.addExact(used, length));
+      length = cursor.key(array, used);
+    }
+    used += length;
   }
 
   /// Appends the cursor's value, regardless of the limit.

@@ -50,9 +50,19 @@ public final class Rows {
   }
 
   public static StoredVersion live(byte[] row) {
+    return live(row, row.length);
+  }
+
+  /// Decodes a LIVE row in the first `length` bytes of the array.
+  public static StoredVersion live(byte[] row, int length) {
     var reader = new ByteReader(row);
-    long mod = reader.varint();
-    return tail(reader, mod, (int) reader.varint());
+    return new StoredVersion(
+        reader.varint(),
+        (int) reader.varint(),
+        reader.varint(),
+        reader.varint(),
+        reader.varint(),
+        reader.restUpTo(length));
   }
 
   public static byte[] version(StoredVersion stored) {
@@ -60,7 +70,9 @@ public final class Rows {
   }
 
   public static StoredVersion version(byte[] row, long main, int sub) {
-    return tail(new ByteReader(row), main, sub);
+    var reader = new ByteReader(row);
+    return new StoredVersion(
+        main, sub, reader.varint(), reader.varint(), reader.varint(), reader.rest());
   }
 
   public static boolean isTombstone(byte[] versionRow) {
@@ -74,11 +86,6 @@ public final class Rows {
         .varint(stored.lease())
         .raw(stored.value().array())
         .toArray();
-  }
-
-  private static StoredVersion tail(ByteReader reader, long main, int sub) {
-    return new StoredVersion(
-        main, sub, reader.varint(), reader.varint(), reader.varint(), reader.rest());
   }
 
   public static byte[] versionKey(Bytes key, long main, int sub) {
