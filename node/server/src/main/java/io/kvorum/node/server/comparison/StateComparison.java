@@ -13,6 +13,7 @@ import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.storage.rocksdb.StoreFailure;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -119,9 +120,18 @@ public final class StateComparison {
     boolean alone = backend.cluster().members().size() < 2;
     boolean accused = hasCorruptAlarm(alarms) && !cleared;
     if (!alone
+        && hasState()
         && latest.isDone()
         && schedule.isDue(System.nanoTime(), accused, compactRevision(), backend.bytesInUse())) {
       var _ = compare();
+    }
+  }
+
+  /// A joining member is empty until it has its snapshot. A comparison would seem cheap, and then
+  /// make all members read everything just when this one catches up.
+  private boolean hasState() {
+    try (ReadView view = backend.retainView()) {
+      return view.appliedIndex() > 0;
     }
   }
 
@@ -171,10 +181,11 @@ public final class StateComparison {
     };
   }
 
+  /// The others are asked at once, so that their own comparisons can join this one's revision.
   private CompletableFuture<HashVerdict> find() {
     Cluster cluster = backend.cluster();
     return hashes
-        .at(0)
+        .begin(0, self)
         .thenCompose(own -> {
           var others = new TreeMap<MemberId, CompletableFuture<Optional<Outcome.Hashed>>>();
           for (MemberId member : cluster.members().keySet()) {
@@ -182,22 +193,27 @@ public final class StateComparison {
               others.put(
                   member,
                   peers
-                      .of(member, own.hashedRevision())
+                      .of(member, own.revision)
                       .handle((hashed, _) -> Optional.ofNullable(hashed)));
             }
           }
           return CompletableFuture.allOf(others.values().toArray(CompletableFuture[]::new))
-              .thenApply(_ -> {
-                var comparable = new TreeMap<MemberId, Integer>();
-                comparable.put(self, own.hash());
-                others.forEach((member, answer) ->
-                    answer
-                        .join()
-                        .filter(hashed -> hashed.compactRevision() == own.compactRevision())
-                        .ifPresent(hashed -> comparable.put(member, hashed.hash())));
-                return HashVerdict.of(comparable, cluster.membership().voters());
-              });
+              .thenCombine(own.result, (_, hashed) -> verdict(hashed, others, cluster));
         });
+  }
+
+  private HashVerdict verdict(
+      Outcome.Hashed own,
+      Map<MemberId, CompletableFuture<Optional<Outcome.Hashed>>> others,
+      Cluster cluster) {
+    var comparable = new TreeMap<MemberId, Integer>();
+    comparable.put(self, own.hash());
+    others.forEach((member, answer) ->
+        answer
+            .join()
+            .filter(hashed -> hashed.compactRevision() == own.compactRevision())
+            .ifPresent(hashed -> comparable.put(member, hashed.hash())));
+    return HashVerdict.of(comparable, cluster.membership().voters());
   }
 
   private HashVerdict concluded(HashVerdict verdict, long compacted) {

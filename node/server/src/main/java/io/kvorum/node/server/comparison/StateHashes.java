@@ -2,6 +2,7 @@ package io.kvorum.node.server.comparison;
 
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.runtime.rpc.ApiError;
@@ -14,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// Hashes this member's state, for itself and for peers. Hashes run one at a time, because each
 /// reads the whole state.
@@ -32,47 +34,71 @@ public final class StateHashes implements AutoCloseable {
           new ArrayBlockingQueue<>(MAX_WAITING),
           Thread.ofPlatform().name("state-hash").daemon().factory());
 
+  private @Nullable SharedHash latest;
+
   public StateHashes(Backend backend) {
     this.backend = backend;
     reader.allowCoreThreadTimeOut(true);
   }
 
-  /// Returns the hash at a revision (0 for the current one), after a read barrier.
-  public CompletableFuture<Outcome.Hashed> at(long revision) {
-    var hashed = new CompletableFuture<Outcome.Hashed>();
+  /// Returns the hash at a revision for a member's comparison, after a read barrier.
+  public CompletableFuture<Outcome.Hashed> at(long revision, MemberId asker) {
+    return begin(revision, asker).thenCompose(hash -> hash.result);
+  }
+
+  /// Starts a hash after a read barrier, or joins a recent one.
+  ///
+  /// @param revision 0 for the current one, or that of the recent hash
+  CompletableFuture<SharedHash> begin(long revision, MemberId asker) {
+    var begun = new CompletableFuture<SharedHash>();
     backend.submit(
         new Request.Read(
             new PendingCall() {
               @Override
               protected void answered(Answer answer) {
                 if (answer instanceof Answer.Refused refused) {
-                  hashed.completeExceptionally(new CallFailedException(ApiErrors.of(refused)));
+                  begun.completeExceptionally(new CallFailedException(ApiErrors.of(refused)));
                 } else {
-                  offer(revision, hashed);
+                  begun.complete(joinOrStart(revision, asker));
                 }
               }
             }));
-    return hashed;
+    return begun;
   }
 
-  private void offer(long revision, CompletableFuture<Outcome.Hashed> hashed) {
-    try {
-      reader.execute(() -> hash(revision, hashed));
-    } catch (RejectedExecutionException _) {
-      hashed.completeExceptionally(new CallFailedException(ApiError.TOO_MANY_REQUESTS));
+  private synchronized SharedHash joinOrStart(long revision, MemberId asker) {
+    try (ReadView view = backend.retainView()) {
+      long compacted = view.compactRevision();
+      if (latest != null && latest.maybeTake(asker, revision, compacted, System.nanoTime())) {
+        return latest;
+      }
+      var hash = new SharedHash(revision > 0 ? revision : view.revision(), compacted, asker);
+      latest = hash;
+      offer(hash);
+      return hash;
     }
   }
 
-  private void hash(long revision, CompletableFuture<Outcome.Hashed> hashed) {
+  private void offer(SharedHash hash) {
+    try {
+      reader.execute(() -> compute(hash));
+    } catch (RejectedExecutionException _) {
+      hash.result.completeExceptionally(new CallFailedException(ApiError.TOO_MANY_REQUESTS));
+    }
+  }
+
+  private void compute(SharedHash hash) {
+    long began = System.nanoTime();
     try (ReadView view = backend.retainView()) {
-      if (view.hash(revision) instanceof Outcome.Hashed found) {
-        hashed.complete(found);
+      if (view.hash(hash.revision) instanceof Outcome.Hashed found) {
+        hash.computed(began, System.nanoTime());
+        hash.result.complete(found);
       } else {
-        hashed.completeExceptionally(new CallFailedException(ApiError.COMPACTED));
+        hash.result.completeExceptionally(new CallFailedException(ApiError.COMPACTED));
       }
     } catch (RuntimeException failure) {
       // The store has already reported the failure.
-      hashed.completeExceptionally(failure);
+      hash.result.completeExceptionally(failure);
     }
   }
 

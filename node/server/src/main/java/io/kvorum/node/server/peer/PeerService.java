@@ -241,7 +241,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   @Override
   public void hashState(HashStateRequest request, StreamObserver<StateHash> client) {
     finish(
-        hashes.at(request.getRevision()),
+        hashes.at(request.getRevision(), PeerInterceptor.SENDER.get().from()),
         client,
         hashed ->
             StateHash.newBuilder()
