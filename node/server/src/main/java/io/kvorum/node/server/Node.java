@@ -203,8 +203,8 @@ final class Node {
     var metrics =
         new MemberMetrics(config.extensiveMetrics(), config.comparisons(), config.dataDirectory());
     MemberConfig.Peers peers = MemberConfigs.peers(config, tls);
-    try (EventLoops loops = EventLoops.start("client-io");
-        var port = new PeerPort(peers, config.limits().maxRequestBytes())) {
+    try (EventLoops loops = EventLoops.startSharing("client-io");
+        var port = new PeerPort(peers, config.limits().maxRequestBytes(), loops.shared())) {
       var front = new ClientPorts(config, loops, metrics, tls.clients());
       front.requirePortsFree();
       Bootstrap.Decision decision = decide(directory, new BootstrapPeers(tls, port));

@@ -32,5 +32,14 @@ public enum PlantedBug {
   /// Members tell clients that their lease is renewed without asking the leader.
   RENEWS_LEASES_WITHOUT_LEADING,
   /// A watcher skips to the current revision when a snapshot replaces the state.
-  WATCH_GAP_AT_RESTORE
+  WATCH_GAP_AT_RESTORE,
+
+  /// Raft's own run performs work although the apply thread still has earlier work.
+  OVERTAKES_APPLY_THREAD,
+
+  /// Raft's own run answers the callers of a batch, and publishes its view later.
+  ANSWERS_BEFORE_PUBLISHING,
+
+  /// A commit that waited goes to all followers, also to those that lack the entries.
+  TELLS_ALL_OF_HELD_COMMIT
 }

@@ -17,7 +17,8 @@ record Randomness(long seed) {
     RAFT,
     CLIENTS,
     LEASES,
-    VERSION
+    VERSION,
+    SHORTCUTS
   }
 
   @SuppressWarnings("EnumOrdinal") // The order is part of what a seed means.

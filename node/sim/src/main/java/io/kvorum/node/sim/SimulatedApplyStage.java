@@ -20,7 +20,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// The apply stage. After a delay it applies several tasks at once, publishes the view, reports to
-/// the replica, answers callers and notifies watchers.
+/// the replica, answers callers and notifies watchers. With shortcuts, Raft's own run does that
+/// while the stage is idle.
 final class SimulatedApplyStage {
   private static final int MAX_CHANGES_OF_A_COMPACTION_STEP = 3;
 
@@ -28,6 +29,7 @@ final class SimulatedApplyStage {
   private final RandomGenerator random;
   private final EntryApplier applier;
   private final ArrayDeque<ApplyWork> waiting = new ArrayDeque<>();
+  private final ArrayDeque<ApplyWork> accepted = new ArrayDeque<>();
   private final List<Snapshot> restoring = new ArrayList<>();
   private KvStateMachine kv;
   private ReadView view;
@@ -67,11 +69,66 @@ final class SimulatedApplyStage {
     if (work instanceof ApplyWork.Restore(Snapshot snapshot)) {
       restoring.add(snapshot);
     }
-    if (work instanceof ApplyWork.Reads(List<Caller> callers)
+    if (work instanceof ApplyWork.Reads reads
         && process.simulation.bug == PlantedBug.READS_BEFORE_APPLIED) {
-      callers.forEach(caller -> process.answer(caller, new Answer.ReadReady()));
+      release(reads);
       return;
     }
+    if (process.simulation.plan.shortcuts()) {
+      accepted.add(work);
+    } else {
+      handOver(work);
+    }
+  }
+
+  /// Ends a run of Raft.
+  void flush() {
+    boolean overtakes = process.simulation.bug == PlantedBug.OVERTAKES_APPLY_THREAD;
+    while (!accepted.isEmpty()) {
+      ApplyWork work = accepted.removeFirst();
+      if ((busy && !overtakes) || !maybePerformAtOnce(work)) {
+        handOver(work);
+      }
+    }
+  }
+
+  private boolean maybePerformAtOnce(ApplyWork work) {
+    return switch (work) {
+      case ApplyWork.Entries entries -> {
+        EntryApplier.Batch batch = applier.maybeApplyAtOnce(entries.entries());
+        if (batch != null) {
+          publishAtOnce(batch.applied().view());
+          announce(entries, batch);
+        }
+        yield batch != null;
+      }
+      case ApplyWork.Reads reads -> {
+        release(reads);
+        yield true;
+      }
+      case ApplyWork.Restore _ -> false;
+    };
+  }
+
+  private void publishAtOnce(ReadView next) {
+    if (process.simulation.bug != PlantedBug.ANSWERS_BEFORE_PUBLISHING) {
+      publish(next);
+      return;
+    }
+    process.later(
+        Simulation.TICK,
+        () -> {
+          if (next.appliedIndex() > view.appliedIndex()) {
+            publish(next);
+          }
+        });
+  }
+
+  private void release(ApplyWork.Reads reads) {
+    reads.callers().forEach(caller -> process.answer(caller, new Answer.ReadReady()));
+  }
+
+  private void handOver(ApplyWork work) {
     waiting.add(work);
     beginIfIdle();
   }
@@ -93,8 +150,7 @@ final class SimulatedApplyStage {
     for (int i = 0; i < pieces && !waiting.isEmpty(); i++) {
       switch (waiting.removeFirst()) {
         case ApplyWork.Entries first -> apply(mergeQueuedEntries(first));
-        case ApplyWork.Reads(List<Caller> callers) ->
-            callers.forEach(caller -> process.answer(caller, new Answer.ReadReady()));
+        case ApplyWork.Reads reads -> release(reads);
         case ApplyWork.Restore(Snapshot snapshot) -> restore(snapshot);
       }
     }
@@ -113,10 +169,14 @@ final class SimulatedApplyStage {
   }
 
   private void apply(ApplyWork.Entries work) {
-    Cluster before = cluster;
     EntryApplier.Batch batch = applier.apply(work.entries());
-    process.simulation.timeline.add(process.machine.id, "applies", work.entries());
     publish(batch.applied().view());
+    announce(work, batch);
+  }
+
+  private void announce(ApplyWork.Entries work, EntryApplier.Batch batch) {
+    Cluster before = cluster;
+    process.simulation.timeline.add(process.machine.id, "applies", work.entries());
     long term = process.status().leadership().term();
     process.simulation.oracle.applied(work.entries(), batch, before, term);
     for (int i = 0; i < work.entries().size(); i++) {
@@ -134,7 +194,8 @@ final class SimulatedApplyStage {
     process
         .simulation
         .watchers()
-        .forEach(watcher -> watcher.applied(process, batch.applied().events(), view));
+        .forEach(
+            watcher -> watcher.applied(process, batch.applied().events(), batch.applied().view()));
     if (batch.applied().outcomes().stream()
         .anyMatch(outcome ->
             outcome instanceof Outcome.Compacted || outcome instanceof Outcome.HoldsChanged)) {

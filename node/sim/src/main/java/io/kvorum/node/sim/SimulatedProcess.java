@@ -66,6 +66,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   /// How often the flushed index is reported to the replica, in ticks.
   private static final int HOUSEKEEPING_TICKS = 5;
 
+  private static final int MAX_COMMIT_DELAY = Simulation.TICK / 2;
   private static final int MAX_FETCH_DELAY = 12 * Simulation.TICK;
 
   final SimulatedMachine machine;
@@ -87,6 +88,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   private final Map<Snapshot, MemoryStore> fetched = new HashMap<>();
   private final int tickUnits;
   private boolean runScheduled;
+  private boolean releaseScheduled;
   private boolean maintenanceScheduled;
   private boolean readsAlone;
   private long ticks;
@@ -276,8 +278,22 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
     replica.applied(applied);
     replica.advance();
     readsAlone = replica.readsAlone();
+    applyStage.flush();
+    if (replica.holdsCommits() && !releaseScheduled) {
+      releaseScheduled = true;
+      later(random.nextInt(1, MAX_COMMIT_DELAY), () -> post(this::releaseCommits));
+    }
     if (replica.hasMore()) {
       post(_ -> {});
+    }
+  }
+
+  private void releaseCommits(Replica holder) {
+    releaseScheduled = false;
+    holder.releaseCommits();
+    if (simulation.bug == PlantedBug.TELLS_ALL_OF_HELD_COMMIT && isLeader()) {
+      var commit = new Message.Commit(holder.leadership().term(), holder.committed());
+      connected.forEach(peer -> send(peer, new PeerMessage.Consensus(commit)));
     }
   }
 

@@ -164,7 +164,8 @@ public final class Simulation {
         1_000,
         2,
         true,
-        plan.faultProfile().catchUpEntries());
+        plan.faultProfile().catchUpEntries(),
+        plan.shortcuts() ? (int) (id.value() % 3) : Integer.MAX_VALUE);
   }
 
   int maxSyncDelay() {

@@ -6,7 +6,11 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /// All steps of one run. The seed and the plan determine the run completely.
-record SimulationPlan(long seed, FaultProfile faultProfile, List<PlanStep> steps) {
+///
+/// @param shortcuts whether members apply small batches in Raft's own run, and let commits wait for
+///   appends
+record SimulationPlan(
+    long seed, FaultProfile faultProfile, List<PlanStep> steps, boolean shortcuts) {
   /// Few enough for contention on each key, and enough to keep each history quick to check.
   static final int KEYS = 3;
 
@@ -17,7 +21,18 @@ record SimulationPlan(long seed, FaultProfile faultProfile, List<PlanStep> steps
     steps = List.copyOf(steps);
   }
 
+  SimulationPlan(long seed, FaultProfile faultProfile, List<PlanStep> steps) {
+    this(seed, faultProfile, steps, false);
+  }
+
   static SimulationPlan of(long seed) {
+    SimulationPlan plan = withoutShortcuts(seed);
+    boolean shortcuts = new Randomness(seed).stream(Randomness.Purpose.SHORTCUTS, 0).nextInt(4) > 0;
+    return new SimulationPlan(seed, plan.faultProfile, plan.steps, shortcuts);
+  }
+
+  /// The seed's plan for members that take no shortcuts.
+  static SimulationPlan withoutShortcuts(long seed) {
     SimulationPlan plan = withoutLeases(seed);
     RandomGenerator random = new Randomness(seed).stream(Randomness.Purpose.LEASES, 0);
     SimulationPlan leased = random.nextBoolean() ? plan.withLeases(random) : plan;
@@ -74,7 +89,7 @@ record SimulationPlan(long seed, FaultProfile faultProfile, List<PlanStep> steps
   }
 
   SimulationPlan with(FaultProfile other, List<PlanStep> fewer) {
-    return new SimulationPlan(seed, other, fewer);
+    return new SimulationPlan(seed, other, fewer, shortcuts);
   }
 
   /// Draws steps: first how frequent each kind is in this run, then tick by tick.

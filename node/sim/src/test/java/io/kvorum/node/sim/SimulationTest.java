@@ -63,7 +63,7 @@ class SimulationTest {
       Simulation.run(SimulationPlan.withoutLeases(seed), PlantedBug.NONE);
     }
     for (long seed : REGRESSIONS_WITH_LEASES) {
-      Simulation.run(seed, PlantedBug.NONE);
+      Simulation.run(SimulationPlan.withoutShortcuts(seed), PlantedBug.NONE);
     }
   }
 
@@ -71,9 +71,9 @@ class SimulationTest {
   /// predecessor had told their holders.
   @Test
   void leases_ofHoldersThatRenewed_liveOnWithNewLeaders() {
-    Simulation.run(243, PlantedBug.NONE);
+    Simulation.run(SimulationPlan.withoutShortcuts(243), PlantedBug.NONE);
     // The new leader took up its predecessor's word when it had begun to count down.
-    Simulation.run(1_087_293_097_981L, PlantedBug.NONE);
+    Simulation.run(SimulationPlan.withoutShortcuts(1_087_293_097_981L), PlantedBug.NONE);
   }
 
   @Test

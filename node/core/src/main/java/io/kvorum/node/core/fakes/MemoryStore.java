@@ -3,6 +3,7 @@ package io.kvorum.node.core.fakes;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.SortedTree;
+import io.kvorum.node.core.kv.store.WouldWaitException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -18,6 +19,9 @@ public final class MemoryStore implements KvStore {
   /// How many unflushed states are kept for a crash to choose from.
   private static final int MAX_CONTENTS = 64;
 
+  /// One of this many calls that must not wait is refused.
+  private static final int CALLS_PER_REFUSAL = 11;
+
   /// The state after one batch. Spaces that were never written are absent.
   private record Content(Map<Space, SortedTree<byte[]>> spaces, long bytes) {
 
@@ -32,6 +36,7 @@ public final class MemoryStore implements KvStore {
   private final List<Content> contents = new ArrayList<>();
 
   private boolean closed;
+  private long callsThatMustNotWait;
 
   public MemoryStore() {
     this(Content.EMPTY);
@@ -77,6 +82,24 @@ public final class MemoryStore implements KvStore {
     contents.add(((Changes) batch).applyTo(contents.getLast()));
     if (contents.size() > MAX_CONTENTS) {
       contents.remove(1);
+    }
+  }
+
+  @Override
+  public byte @Nullable [] getCached(Space space, byte[] key) {
+    maybeRefuse();
+    return latest().get(space, key);
+  }
+
+  @Override
+  public void writeAtOnce(Batch batch) {
+    maybeRefuse();
+    write(batch);
+  }
+
+  private synchronized void maybeRefuse() {
+    if (++callsThatMustNotWait % CALLS_PER_REFUSAL == 0) {
+      throw new WouldWaitException();
     }
   }
 

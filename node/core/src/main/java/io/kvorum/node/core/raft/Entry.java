@@ -1,6 +1,7 @@
 package io.kvorum.node.core.raft;
 
 import java.util.Arrays;
+import java.util.List;
 
 /// One entry of the replicated log.
 ///
@@ -50,5 +51,14 @@ public record Entry(long term, long index, EntryType type, byte[] data) {
   @Override
   public String toString() {
     return term + "/" + index + " " + type + " " + data.length + "B";
+  }
+
+  /// The sum of the entries' [#size].
+  public static long sizeOf(List<Entry> entries) {
+    long bytes = 0;
+    for (Entry entry : entries) {
+      bytes += entry.size();
+    }
+    return bytes;
   }
 }

@@ -192,7 +192,7 @@ final class Leader implements Role {
     if (!transferTarget.isNone()) {
       return new ProposeOutcome.TransferInProgress(transferTarget);
     }
-    if (log.applied() < pendingMembershipIndex) {
+    if (!isSettled()) {
       return new ProposeOutcome.ChangePending();
     }
     Optional<String> problem = raft.membership().problemWith(change);
@@ -289,6 +289,11 @@ final class Leader implements Role {
     return reads.add(config.self(), contextId)
         ? new ReadIndexOutcome.Accepted()
         : new ReadIndexOutcome.TooManyRequests();
+  }
+
+  /// Whether this leader's first entry and every membership change are applied.
+  boolean isSettled() {
+    return log.applied() >= pendingMembershipIndex;
   }
 
   private boolean hasCommittedInTerm() {
@@ -463,11 +468,7 @@ final class Leader implements Role {
       return false;
     }
     sendAppend(peer, next - 1, entries);
-    long bytes = 0;
-    for (Entry entry : entries) {
-      bytes += entry.size();
-    }
-    peer.sent(next - 1 + entries.size(), bytes);
+    peer.sent(next - 1 + entries.size(), Entry.sizeOf(entries));
     return true;
   }
 

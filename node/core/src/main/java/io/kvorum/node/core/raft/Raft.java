@@ -505,6 +505,11 @@ public final class Raft {
     return role instanceof Leader;
   }
 
+  /// Whether this member leads, and no change of the leader or the membership is under way.
+  public boolean leadsSteadily() {
+    return role instanceof Leader leader && leader.isSettled() && leader.transferTarget().isNone();
+  }
+
   private Leadership leadership() {
     return new Leadership(term, role.leader(), roleName());
   }

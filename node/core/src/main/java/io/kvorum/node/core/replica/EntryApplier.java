@@ -9,6 +9,7 @@ import io.kvorum.node.core.kv.model.Command;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RecordChange;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.node.core.raft.Entry;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.MembershipChange;
@@ -16,11 +17,17 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The logic of the apply stage: applies committed entries, including membership changes, with one
 /// atomic write per batch.
 public final class EntryApplier {
+  /// Applying this much takes about 200 µs. Beyond it, waking another thread pays.
+  private static final int MAX_ENTRIES_AT_ONCE = 32;
+
+  private static final long MAX_BYTES_AT_ONCE = 64 << 10;
+
   private KvStateMachine kv;
   private Cluster cluster;
 
@@ -55,12 +62,31 @@ public final class EntryApplier {
 
   /// Applies consecutive entries. Each gets an answer, even a malformed one.
   public Batch apply(List<Entry> entries) {
+    return apply(entries, kv::apply);
+  }
+
+  /// Like `apply`, for a thread that must not wait. Returns null, and applies nothing, if the
+  /// entries are much work or need the disk.
+  public @Nullable Batch maybeApplyAtOnce(List<Entry> entries) {
+    if (entries.size() > MAX_ENTRIES_AT_ONCE || Entry.sizeOf(entries) > MAX_BYTES_AT_ONCE) {
+      return null;
+    }
+    Cluster before = cluster;
+    try {
+      return apply(entries, kv::applyAtOnce);
+    } catch (WouldWaitException _) {
+      cluster = before;
+      return null;
+    }
+  }
+
+  private Batch apply(List<Entry> entries, Function<List<Committed>, Applied> stateMachine) {
     var pass = new Pass();
     var committed = new ArrayList<Committed>(entries.size());
     for (Entry entry : entries) {
       committed.add(pass.read(entry));
     }
-    Applied applied = kv.apply(committed);
+    Applied applied = stateMachine.apply(committed);
     Invariant.check(
         applied.outcomes().size() == entries.size(),
         "one outcome for each entry",

@@ -56,6 +56,7 @@ public final class Replica {
   private final ReplicaEvents events;
   private final Publication publication;
   private final ProposalRouter router;
+  private final HeldCommits commits;
   private final MembershipAdmission admission;
   private final LeadershipTransfers transfers;
 
@@ -135,6 +136,7 @@ public final class Replica {
     this.events = ports.events();
     this.router =
         new ProposalRouter(config, raft, proposals, contacts, outbox, this::answer, ids.next());
+    this.commits = new HeldCommits(outbox, config.busyAppends());
     this.admission = new MembershipAdmission(config, raft, contacts);
     this.transfers = new LeadershipTransfers(raft, this::answer);
     this.removed = cluster.isRemoved(config.self());
@@ -210,6 +212,10 @@ public final class Replica {
   public void receive(MemberId from, PeerMessage message) {
     if (stopped) {
       return;
+    }
+    if (message instanceof PeerMessage.Forward
+        || message instanceof PeerMessage.Consensus(Message.ReadIndexRequest _)) {
+      commits.requestFrom(from);
     }
     switch (message) {
       case PeerMessage.Consensus(Message.InstallSnapshot(long term, Snapshot snapshot)) ->
@@ -337,6 +343,7 @@ public final class Replica {
       return;
     }
     tick++;
+    commits.tick();
     raft.tick();
     expire();
     publish();
@@ -468,6 +475,17 @@ public final class Replica {
     return !stopped && (hasPendingWork || raft.hasReady());
   }
 
+  /// Whether a follower has not been told of a commit. The driver then calls [#releaseCommits]
+  /// after a moment, unless an append has told it by then.
+  public boolean holdsCommits() {
+    return !commits.isEmpty();
+  }
+
+  /// Tells the followers of the commits that waited for an append.
+  public void releaseCommits() {
+    commits.release();
+  }
+
   private void startReadRound() {
     if (!raft.isLeader() && !contacts.isConnected(leadership.leader())) {
       return;
@@ -520,7 +538,7 @@ public final class Replica {
 
   private void send(List<Envelope> messages) {
     for (Envelope envelope : messages) {
-      outbox.send(envelope.to(), new PeerMessage.Consensus(envelope.message()));
+      commits.send(envelope.to(), envelope.message(), raft.leadsSteadily());
     }
   }
 

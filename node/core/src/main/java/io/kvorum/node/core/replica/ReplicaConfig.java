@@ -16,6 +16,8 @@ import io.kvorum.node.core.raft.MemberId;
 /// @param maxLearners learners the cluster may have
 /// @param strictReconfiguration whether dangerous membership changes are refused
 /// @param catchUpEntries entries kept in the log before the applied index, for slow followers
+/// @param busyAppends a leader that sends this many appends in a tick lets commits wait for the
+///   next append
 public record ReplicaConfig(
     MemberId self,
     int requestTicks,
@@ -27,4 +29,5 @@ public record ReplicaConfig(
     int maxUnapplied,
     int maxLearners,
     boolean strictReconfiguration,
-    int catchUpEntries) {}
+    int catchUpEntries,
+    int busyAppends) {}

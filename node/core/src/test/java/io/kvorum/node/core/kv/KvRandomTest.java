@@ -20,6 +20,7 @@ import io.kvorum.node.core.kv.read.PageCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.AppliedState;
 import io.kvorum.node.core.kv.store.PartialEntry;
+import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,8 +48,8 @@ final class KvRandomTest {
             Command command = commands.next(slow.revision());
             long before = slow.revision();
             Applied applied =
-                kv.apply(
-                    List.of(new Committed.CommandEntry(i, 1, CommandCodec.encode(i, command))));
+                apply(
+                    kv, List.of(new Committed.CommandEntry(i, 1, CommandCodec.encode(i, command))));
             assertThat(applied.outcomes().getFirst())
                 .as("%s", command)
                 .isEqualTo(slow.apply(command));
@@ -67,6 +68,15 @@ final class KvRandomTest {
             }
           }
         });
+  }
+
+  /// Applies as a member does: at once if possible. A refused attempt must leave no trace.
+  private static Applied apply(KvStateMachine kv, List<Committed> batch) {
+    try {
+      return kv.applyAtOnce(batch);
+    } catch (WouldWaitException _) {
+      return kv.apply(batch);
+    }
   }
 
   /// Every other time so narrow that whatever has two changes is written in parts.
@@ -135,7 +145,7 @@ final class KvRandomTest {
           while (kv.appliedIndex() < log.size()) {
             int from = (int) Math.max(0, kv.appliedIndex() - random.nextInt(3));
             int to = Math.min(log.size(), (int) kv.appliedIndex() + 1 + random.nextInt(40));
-            Applied applied = kv.apply(log.subList(from, to));
+            Applied applied = apply(kv, log.subList(from, to));
             for (int i = from; i < to; i++) {
               Outcome outcome = applied.outcomes().get(i - from);
               if (!(outcome instanceof Outcome.AlreadyApplied)) {

@@ -145,7 +145,8 @@ final class ReplicaTest {
             100,
             1,
             true,
-            10);
+            10,
+            Integer.MAX_VALUE);
     var start = new Replica.Start(cluster, 0, 1, attributes);
     Answers told =
         (caller, answer) -> {

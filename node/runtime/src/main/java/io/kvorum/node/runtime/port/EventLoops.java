@@ -1,5 +1,6 @@
 package io.kvorum.node.runtime.port;
 
+import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -16,6 +17,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// The threads that read and write sockets: Linux's epoll where its library loads, else the JDK's
 /// selectors.
@@ -27,12 +29,30 @@ public final class EventLoops implements AutoCloseable {
   private final EventLoopGroup group;
   private final Class<? extends ServerChannel> serverChannel;
 
+  private EventLoops(EventLoopGroup group, Class<? extends ServerChannel> serverChannel) {
+    this.group = group;
+    this.serverChannel = serverChannel;
+  }
+
   private EventLoops(
       String name, IoHandlerFactory transport, Class<? extends ServerChannel> serverChannel) {
-    int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-    this.group =
-        new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory(name), transport);
-    this.serverChannel = serverChannel;
+    this(
+        new MultiThreadIoEventLoopGroup(count(), new DefaultThreadFactory(name), transport),
+        serverChannel);
+  }
+
+  private static int count() {
+    return Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+  }
+
+  /// Starts a member's loops. Where `start` would make only one, Raft may use it too; see
+  /// [#shared].
+  public static EventLoops startSharing(String name) {
+    return count() == 1 && Epoll.isAvailable()
+        ? new EventLoops(
+            new SharedLoopGroup(new DefaultThreadFactory(name), EpollIoHandler.newFactory()),
+            EpollServerSocketChannel.class)
+        : start(name);
   }
 
   /// Starts one loop per two processors. The stages and RocksDB need the others, and more loops
@@ -47,6 +67,11 @@ public final class EventLoops implements AutoCloseable {
   /// epoll, such a connection was seen to close with bytes still pending.
   public static EventLoops startOnSelectors(String name) {
     return new EventLoops(name, NioIoHandler.newFactory(), NioServerSocketChannel.class);
+  }
+
+  /// The loop that Raft shares with clients, or null if it needs its own.
+  public @Nullable EventLoop shared() {
+    return group instanceof SharedLoopGroup sharing ? sharing.shared() : null;
   }
 
   public EventLoopGroup group() {

@@ -83,7 +83,8 @@ import java.util.stream.Stream;
 ///
 /// Threads: the Raft loop (which also carries the peer connections), the log stage, the apply
 /// stage, compaction, the watch hub and its reader, two slow readers, and the log trimmer. Client
-/// connections run on the event loops of the client ports.
+/// connections run on the event loops of the client ports. On a small machine, the Raft loop is one
+/// of those.
 final class MemberParts {
 
   /// How many large ranges and hashes run at once. Each occupies a core.
@@ -102,6 +103,9 @@ final class MemberParts {
 
   /// How long a connection must be up to count as healthy for membership changes.
   private static final int HEALTH_MILLIS = 5_000;
+
+  /// At this rate, the next append to each of two followers comes within a few milliseconds.
+  private static final int BUSY_APPENDS_PER_SECOND = 500;
 
   private static final int FRAGMENT_OVERHEAD_BYTES = 512 << 10;
 
@@ -337,7 +341,8 @@ final class MemberParts {
             MAX_UNAPPLIED_ENTRIES,
             limits.maxLearners(),
             limits.strictReconfiguration(),
-            limits.catchUpEntries());
+            limits.catchUpEntries(),
+            BUSY_APPENDS_PER_SECOND * timing.tickMillis() / 1_000);
     var attributes =
         new MemberRecord.Attributes(
             config.identity().name(),
@@ -463,6 +468,12 @@ final class MemberParts {
     public void logFollows(Snapshot snapshot) {
       stateHolder.logFollows(snapshot.position());
     }
+  }
+
+  /// Ends a run of the Raft stage.
+  void flush() {
+    network.flush();
+    apply.flush();
   }
 
   Cluster cluster() {

@@ -102,7 +102,7 @@ public final class RunningMember implements Member {
             parts.replica(new ReplicaListener()),
             parts::appliedIndex,
             parts.backend::publish,
-            parts.network::flush));
+            parts::flush));
     var leaseDriver = new LeaseDriver(parts.raftStage, parts.lessor, parts.ids, parts.backend);
     parts.raftStage.loop().execute(leaseDriver::start);
     parts.v2.start(parts.raftStage.loop());

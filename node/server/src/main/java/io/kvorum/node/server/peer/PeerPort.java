@@ -17,6 +17,7 @@ import io.kvorum.node.runtime.tls.PeerTls;
 import io.kvorum.node.runtime.tls.ReloadingSslContext;
 import io.kvorum.node.runtime.tls.ServerTls;
 import io.kvorum.node.server.config.MemberConfig;
+import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
@@ -65,18 +66,30 @@ public final class PeerPort implements AutoCloseable {
 
   private final MemberConfig.Peers config;
   private final int maxRequestBytes;
-  private final EventLoopGroup loops =
-      new MultiThreadIoEventLoopGroup(
-          1,
-          new DefaultThreadFactory("peer-io", true),
-          Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+  private final EventLoopGroup loops;
+  private final boolean ownsLoop;
   private final ConnectionLimit connections;
   private final HandlerRegistry clients = new WrongPortHandler();
   private volatile Collection<ServerMethodDefinition<?, ?>> served = List.of();
   private @Nullable Server server;
 
-  /// Creates the port without opening it.
+  /// Creates the port without opening it. It has an event loop of its own.
   public PeerPort(MemberConfig.Peers config, int maxRequestBytes) {
+    this(config, maxRequestBytes, null);
+  }
+
+  /// Creates the port without opening it.
+  ///
+  /// @param shared an event loop to use instead of an own one; the caller closes it
+  public PeerPort(MemberConfig.Peers config, int maxRequestBytes, @Nullable EventLoop shared) {
+    this.ownsLoop = shared == null;
+    this.loops =
+        shared != null
+            ? shared
+            : new MultiThreadIoEventLoopGroup(
+                1,
+                new DefaultThreadFactory("peer-io", true),
+                Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     this.config = config;
     this.maxRequestBytes = maxRequestBytes;
     long held = Math.max(Runtime.getRuntime().maxMemory() / 4, 4L * maxRequestBytes);
@@ -196,8 +209,10 @@ public final class PeerPort implements AutoCloseable {
   @Override
   public void close() {
     stopListening();
-    loops
-        .shutdownGracefully(0, 1, TimeUnit.SECONDS)
-        .awaitUninterruptibly(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+    if (ownsLoop) {
+      loops
+          .shutdownGracefully(0, 1, TimeUnit.SECONDS)
+          .awaitUninterruptibly(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+    }
   }
 }

@@ -16,16 +16,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Applies committed entries on its own thread. All waiting entries become one write to the store.
+/// Applies committed entries. All waiting entries become one write to the store.
 ///
-/// Then, in this order, it publishes the view, reports membership changes to Raft and lease changes
-/// to the lessor, answers the callers, and passes the events to observers. So a caller can read
-/// what it wrote, and the member acts on a change before anyone hears that it is done.
+/// The Raft loop applies a small batch itself, if the stage's thread is idle and nothing needs the
+/// disk. That saves two wake-ups. All other work goes to the thread. Only the loop hands work over,
+/// so the two never apply at the same time.
+///
+/// After the write, in this order, it publishes the view, reports membership changes to Raft and
+/// lease changes to the lessor, answers the callers, and passes the events to observers. So a
+/// caller can read what it wrote, and the member acts on a change before anyone hears that it is
+/// done.
 public final class ApplyStage {
   private static final Logger LOG = LoggerFactory.getLogger(ApplyStage.class);
 
@@ -44,9 +50,15 @@ public final class ApplyStage {
   private final ResponseBatch answers;
   private final StageThread thread;
   private final Map<Snapshot, CompletableFuture<Void>> restores = new ConcurrentHashMap<>();
-  private final List<Runnable> refreshed = new ArrayList<>();
+  private final Mailbox<Runnable> refreshes = new Mailbox<>(Integer.MAX_VALUE);
 
-  /// Confined to the stage's thread.
+  /// Confined to the Raft loop.
+  private final List<ApplyWork> accepted = new ArrayList<>();
+
+  /// The pieces of work that the thread has got and not finished.
+  private final AtomicInteger handedOver = new AtomicInteger();
+
+  /// Belongs to the thread while it has work, and otherwise to the Raft loop.
   private final EntryApplier applier;
 
   private long bytesSinceReport;
@@ -91,13 +103,43 @@ public final class ApplyStage {
     thread.start();
   }
 
+  /// Queues work until the next [#flush]. Called on the Raft loop.
   public void accept(ApplyWork work) {
     if (work instanceof ApplyWork.Restore(Snapshot snapshot)) {
       restores.put(snapshot, new CompletableFuture<>());
     }
-    if (mailbox.add(work) == Mailbox.Offer.FIRST) {
-      thread.wake();
+    accepted.add(work);
+  }
+
+  /// Performs the queued work or hands it to the thread. Called on the Raft loop.
+  public void flush() {
+    for (ApplyWork work : accepted) {
+      if (handedOver.get() > 0 || !maybePerformAtOnce(work)) {
+        handedOver.incrementAndGet();
+        if (mailbox.add(work) == Mailbox.Offer.FIRST) {
+          thread.wake();
+        }
+      }
     }
+    accepted.clear();
+  }
+
+  private boolean maybePerformAtOnce(ApplyWork work) {
+    return switch (work) {
+      case ApplyWork.Entries entries -> {
+        long start = System.nanoTime();
+        EntryApplier.Batch batch = applier.maybeApplyAtOnce(entries.entries());
+        if (batch != null) {
+          announce(entries, batch, start);
+        }
+        yield batch != null;
+      }
+      case ApplyWork.Reads reads -> {
+        release(reads);
+        yield true;
+      }
+      case ApplyWork.Restore _ -> false;
+    };
   }
 
   /// Completes when the snapshot's state is installed. Called once per snapshot.
@@ -108,10 +150,14 @@ public final class ApplyStage {
 
   /// Publishes a new view although nothing was applied, because a compaction has changed the store.
   public void refresh(Runnable done) {
-    synchronized (refreshed) {
-      refreshed.add(done);
-    }
-    thread.wake();
+    wiring
+        .raftStage()
+        .loop()
+        .execute(() -> {
+          handedOver.incrementAndGet();
+          refreshes.add(done);
+          thread.wake();
+        });
   }
 
   /// The members as of the last batch.
@@ -126,25 +172,17 @@ public final class ApplyStage {
   private boolean run() {
     var works = new ArrayList<ApplyWork>();
     mailbox.drain(works::add);
-    boolean refreshing = publishRefreshed();
+    int refreshed =
+        refreshes.drain(done -> {
+          wiring.views().publish(applier.view());
+          done.run();
+        });
     for (int done = 0; done < works.size(); ) {
       done = perform(works, done);
     }
-    return !works.isEmpty() || refreshing;
-  }
-
-  private boolean publishRefreshed() {
-    List<Runnable> callbacks;
-    synchronized (refreshed) {
-      if (refreshed.isEmpty()) {
-        return false;
-      }
-      callbacks = List.copyOf(refreshed);
-      refreshed.clear();
-    }
-    wiring.views().publish(applier.view());
-    callbacks.forEach(Runnable::run);
-    return true;
+    // A failure skips this line, so the loop applies nothing after it.
+    handedOver.addAndGet(-works.size() - refreshed);
+    return works.size() + refreshed > 0;
   }
 
   /// Performs the work at an index, batched with following work where possible. Returns the next
@@ -153,12 +191,13 @@ public final class ApplyStage {
     return switch (works.get(from)) {
       case ApplyWork.Entries first -> {
         int until = endOfBatch(works, from);
-        applyAll(until == from + 1 ? first : merged(works.subList(from, until)));
+        ApplyWork.Entries all = until == from + 1 ? first : merged(works.subList(from, until));
+        long start = System.nanoTime();
+        announce(all, applier.apply(all.entries()), start);
         yield until;
       }
-      case ApplyWork.Reads(List<Caller> callers) -> {
-        callers.forEach(caller -> answers.answer(caller, new Answer.ReadReady()));
-        answers.flush();
+      case ApplyWork.Reads reads -> {
+        release(reads);
         yield from + 1;
       }
       case ApplyWork.Restore(Snapshot snapshot) -> {
@@ -174,7 +213,7 @@ public final class ApplyStage {
     int until = from;
     while (until < works.size() && works.get(until) instanceof ApplyWork.Entries next) {
       entries += next.entries().size();
-      bytes += bytesOf(next.entries());
+      bytes += Entry.sizeOf(next.entries());
       if (until > from && (entries > MAX_BATCH_ENTRIES || bytes > MAX_BATCH_BYTES)) {
         break;
       }
@@ -195,9 +234,12 @@ public final class ApplyStage {
     return new ApplyWork.Entries(entries, callers);
   }
 
-  private void applyAll(ApplyWork.Entries work) {
-    long start = System.nanoTime();
-    EntryApplier.Batch batch = applier.apply(work.entries());
+  private void release(ApplyWork.Reads reads) {
+    reads.callers().forEach(caller -> answers.answer(caller, new Answer.ReadReady()));
+    answers.flush();
+  }
+
+  private void announce(ApplyWork.Entries work, EntryApplier.Batch batch, long start) {
     ReadView view = batch.applied().view();
     wiring.views().publish(view);
     reportApplied(work.entries(), batch.report());
@@ -228,19 +270,11 @@ public final class ApplyStage {
       wiring.raftStage().post(replica -> replica.applied(report));
     }
     appliedIndex = entries.getLast().index();
-    bytesSinceReport += bytesOf(entries);
+    bytesSinceReport += Entry.sizeOf(entries);
     if (bytesSinceReport >= REPORT_AFTER_BYTES) {
       bytesSinceReport = 0;
       wiring.raftStage().post(_ -> {});
     }
-  }
-
-  private static long bytesOf(List<Entry> entries) {
-    long bytes = 0;
-    for (Entry entry : entries) {
-      bytes += entry.size();
-    }
-    return bytes;
   }
 
   private void restore(Snapshot snapshot) {

@@ -6,7 +6,6 @@ import io.kvorum.node.core.raft.HardState;
 import io.kvorum.node.core.raft.Snapshot;
 import io.kvorum.node.core.replica.LogWork;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -79,7 +78,7 @@ public final class LogStage {
           persist(persist);
           lastNumber = persist.number();
           entries += persist.entries().size();
-          bytes += bytesOf(persist.entries());
+          bytes += Entry.sizeOf(persist.entries());
         }
         case LogWork.Cut(long index) -> log.compactTo(Math.min(index, log.lastIndex()));
       }
@@ -121,14 +120,6 @@ public final class LogStage {
           .addKeyValue("entries", entries)
           .log("slow fdatasync");
     }
-  }
-
-  private static long bytesOf(List<Entry> entries) {
-    long bytes = 0;
-    for (Entry entry : entries) {
-      bytes += entry.size();
-    }
-    return bytes;
   }
 
   /// Stops the thread. The log stays open.

@@ -5,6 +5,7 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.core.replica.Request;
 import io.netty.channel.EventLoop;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -21,6 +22,9 @@ public final class RaftStage {
   /// The limit of queued requests: several times what a run handles in a millisecond.
   private static final int MAX_QUEUED_REQUESTS = 20_000;
 
+  /// How long a commit may wait for an append that carries it.
+  private static final long HOLD_COMMITS_MILLIS = 2;
+
   private static final long CLOSE_TIMEOUT_MILLIS = 5_000;
 
   private final EventLoop loop;
@@ -33,6 +37,7 @@ public final class RaftStage {
 
   private @Nullable Running running;
   private boolean runScheduled;
+  private @Nullable Future<?> release;
   private final TickGaps gaps = new TickGaps(System.nanoTime());
 
   /// An input for the replica.
@@ -45,7 +50,7 @@ public final class RaftStage {
   ///
   /// @param appliedIndex the apply stage's index; its reports up to there are already posted
   /// @param published called after the inputs and after the replica advances, to publish its state
-  /// @param flushed called at the end of a run, to send the queued messages
+  /// @param flushed called at the end of a run, to send the queued messages and start applying
   public record Running(
       Replica replica, LongSupplier appliedIndex, Consumer<Replica> published, Runnable flushed) {}
 
@@ -155,12 +160,28 @@ public final class RaftStage {
       with.published().accept(replica);
       with.flushed().run();
       answers.flush();
+      scheduleRelease(replica.holdsCommits());
       if (replica.hasMore()) {
         loop.execute(this::run);
       }
     } catch (Throwable failure) {
       fail(failure);
     }
+  }
+
+  private void scheduleRelease(boolean needed) {
+    if (needed && release == null) {
+      release = loop.schedule(this::releaseCommits, HOLD_COMMITS_MILLIS, TimeUnit.MILLISECONDS);
+    } else if (!needed && release != null) {
+      release.cancel(false);
+      release = null;
+    }
+  }
+
+  private void releaseCommits() {
+    release = null;
+    inputs.add(Replica::releaseCommits);
+    run();
   }
 
   /// Stops the stage and fails all waiting requests. Blocks until that is done.

@@ -20,7 +20,7 @@ final class RocksBatch implements KvStore.Batch {
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
   private static final int COUNT_AT = 8;
   private static final int HEADER_BYTES = 12;
-  private static final int INITIAL_BYTES = 4_096;
+  private static final int INITIAL_BYTES = 1_024;
   private static final int MAX_VARINT_BYTES = 5;
   private static final byte TAG_DELETE = 4;
   private static final byte TAG_PUT = 5;

@@ -2,6 +2,7 @@ package io.kvorum.node.storage.rocksdb;
 
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore;
+import io.kvorum.node.core.kv.store.WouldWaitException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,6 +25,7 @@ import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
+import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
@@ -59,6 +61,9 @@ public final class RocksStore implements KvStore {
   private final UseCount users = new UseCount();
   private final Events events;
   private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
+  private final WriteOptions withoutStall =
+      new WriteOptions().setDisableWAL(true).setNoSlowdown(true);
+  private final ReadOptions cached = new ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER);
   private final ReadOptions persisted = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER);
   private final RocksReader latest;
 
@@ -155,12 +160,10 @@ public final class RocksStore implements KvStore {
 
   @Override
   public void write(Batch batch) {
-    byte[] serialized = ((RocksBatch) batch).serialized();
     users.enter();
-    try (var rows = new WriteBatch(serialized)) {
+    try {
       stopIfFailed();
-      db.write(writeOptions, rows);
-      events.written(serialized.length);
+      write(batch, writeOptions);
     } catch (RocksDBException e) {
       throw failed("write a batch", e);
     } finally {
@@ -168,12 +171,60 @@ public final class RocksStore implements KvStore {
     }
   }
 
+  private void write(Batch batch, WriteOptions how) throws RocksDBException {
+    byte[] serialized = ((RocksBatch) batch).serialized();
+    try (var rows = new WriteBatch(serialized)) {
+      db.write(how, rows);
+    }
+    events.written(serialized.length);
+  }
+
+  @Override
+  public void writeAtOnce(Batch batch) {
+    users.enter();
+    try {
+      if (hasBackgroundErrors()) {
+        throw new WouldWaitException();
+      }
+      write(batch, withoutStall);
+    } catch (RocksDBException e) {
+      throw isIncomplete(e) ? new WouldWaitException() : failed("write a batch", e);
+    } finally {
+      users.leave();
+    }
+  }
+
+  @Override
+  public byte @Nullable [] getCached(Space space, byte[] key) {
+    users.enter();
+    try {
+      byte[] row = db.get(family(space), cached, key);
+      // Some releases of RocksDB return an empty value when the row's file is not open.
+      if (row != null && row.length == 0) {
+        throw new WouldWaitException();
+      }
+      return row;
+    } catch (RocksDBException e) {
+      throw isIncomplete(e) ? new WouldWaitException() : failed("read from " + space, e);
+    } finally {
+      users.leave();
+    }
+  }
+
+  private static boolean isIncomplete(RocksDBException e) {
+    return e.getStatus() != null && e.getStatus().getCode() == Status.Code.Incomplete;
+  }
+
+  private boolean hasBackgroundErrors() throws RocksDBException {
+    return db.getLongProperty("rocksdb.background-errors") != 0;
+  }
+
   /// RocksDB continues for a while after a background flush or compaction has failed, but this
   /// member must stop. RocksDB's error listener is unusable, because it knows none of the reasons
   /// that occur with the write-ahead log off. So this polls the error count, and flushes to get the
   /// cause.
   private void stopIfFailed() throws RocksDBException {
-    if (db.getLongProperty("rocksdb.background-errors") == 0) {
+    if (!hasBackgroundErrors()) {
       return;
     }
     flush();
@@ -320,6 +371,8 @@ public final class RocksStore implements KvStore {
     families.forEach(ColumnFamilyHandle::close);
     db.close();
     writeOptions.close();
+    withoutStall.close();
+    cached.close();
     persisted.close();
     options.close();
     events.close();

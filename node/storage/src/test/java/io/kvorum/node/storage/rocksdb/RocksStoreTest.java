@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
+import io.kvorum.node.core.kv.store.WouldWaitException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -162,6 +163,40 @@ final class RocksStoreTest {
     store.close();
   }
 
+  /// More files than may be open, and more rows than the cache holds.
+  @Test
+  void getCached_isRightOrRefuses_whateverIsInMemory() {
+    StoreSettings tight = new StoreSettings(1 << 20, 1 << 20, 20);
+    RocksStore store = RocksStore.open(folder.resolve("db"), tight, _ -> {});
+    String filling = "x".repeat(1_000);
+    for (int i = 0; i < 6_000; i += 2) {
+      put(store, "k%05d".formatted(i), i + filling);
+    }
+    store.flush();
+    store.close();
+    store = RocksStore.open(folder.resolve("db"), tight, _ -> {});
+
+    var random = new SplittableRandom(1);
+    int found = 0;
+    int refused = 0;
+    for (int n = 0; n < 5_000; n++) {
+      int i = random.nextInt(6_100);
+      byte[] key = bytes("k%05d".formatted(i));
+      byte[] expected = i % 2 == 0 && i < 6_000 ? bytes(i + filling) : null;
+      Space space = random.nextBoolean() ? Space.LIVE : Space.META;
+      try {
+        assertThat(store.getCached(space, key)).as("row %d", i).isEqualTo(expected);
+        found += expected == null ? 0 : 1;
+      } catch (WouldWaitException _) {
+        refused++;
+        assertThat(store.latest().get(space, key)).isEqualTo(expected);
+      }
+    }
+    assertThat(found).isPositive();
+    assertThat(refused).isPositive();
+    store.close();
+  }
+
   @Test
   void persisted_isWhatWasFlushed_inAllSpacesAlike() {
     RocksStore store = open();
@@ -246,6 +281,8 @@ final class RocksStoreTest {
             StoreFailure.class,
             failure -> assertThat(failure.kind()).isEqualTo(StoreFailure.Kind.FAILED_DISK));
     assertThatThrownBy(store::flush).isInstanceOf(StoreFailure.class);
+    assertThatThrownBy(() -> store.writeAtOnce(store.newBatch()))
+        .isInstanceOf(WouldWaitException.class);
     assertThat(told).hasSize(1);
     store.close();
   }

@@ -11,7 +11,6 @@ import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
-import io.kvorum.node.core.kv.model.Compare;
 import io.kvorum.node.core.kv.model.Identity;
 import io.kvorum.node.core.kv.model.Lease;
 import io.kvorum.node.core.kv.model.Outcome;
@@ -70,13 +69,8 @@ final class CommandApplier {
   }
 
   List<Outcome> apply(List<Committed> batch) {
-    @Nullable Command[] decoded = decode(batch);
-    var keys = new ArrayList<byte[]>(batch.size());
-    int fetched = 0;
     var outcomes = new ArrayList<Outcome>(batch.size());
-    int[] keysUpTo = keysToBeRead(decoded, keys);
-    for (int i = 0; i < decoded.length; i++) {
-      Committed entry = batch.get(i);
+    for (Committed entry : batch) {
       if (entry.index() <= state.appliedIndex()) {
         outcomes.add(new Outcome.AlreadyApplied(state.revision()));
         continue;
@@ -86,15 +80,11 @@ final class CommandApplier {
           "entries are applied one after the other",
           entry.index(),
           state.appliedIndex());
-      if (fetched < keysUpTo[i]) {
-        fetched += workspace.prefetch(keys.subList(fetched, keys.size()));
-      }
-      outcomes.add(apply(entry, decoded[i]));
+      outcomes.add(apply(entry));
       workspace.endEntry();
       state = state.applied(entry.index(), entry.term());
       if (workspace.isFull()) {
         workspace.commit(state);
-        fetched = keysUpTo[i];
       }
     }
     return outcomes;
@@ -128,43 +118,7 @@ final class CommandApplier {
     state = state.atRevision(write.revision()).applied(entry.index(), entry.term());
   }
 
-  /// Decodes the commands that the current feature level allows. The others stay null, because the
-  /// level may rise within the batch.
-  private @Nullable Command[] decode(List<Committed> batch) {
-    var commands = new @Nullable Command[batch.size()];
-    for (int i = 0; i < commands.length; i++) {
-      if (batch.get(i) instanceof Committed.CommandEntry(long index, _, byte[] data)
-          && index > state.appliedIndex()
-          && CommandCodec.formatVersion(data) <= state.featureLevel()
-          && CommandCodec.read(data) instanceof CommandCodec.Content.Valid(Command command)) {
-        commands[i] = command;
-      }
-    }
-    return commands;
-  }
-
-  /// Collects the keys that the commands read. Returns the running total of keys after each
-  /// command.
-  private static int[] keysToBeRead(@Nullable Command[] commands, List<byte[]> keys) {
-    var keysUpTo = new int[commands.length];
-    for (int i = 0; i < commands.length; i++) {
-      Command outer = commands[i];
-      Command command = outer instanceof Command.OnBehalf(_, Command inner) ? inner : outer;
-      if (command instanceof Command.Put put) {
-        keys.add(put.key().array());
-      } else if (command instanceof Command.Txn txn) {
-        for (Compare compare : txn.compares()) {
-          if (compare.rangeEnd().isEmpty()) {
-            keys.add(compare.key().array());
-          }
-        }
-      }
-      keysUpTo[i] = keys.size();
-    }
-    return keysUpTo;
-  }
-
-  private Outcome apply(Committed entry, @Nullable Command decoded) {
+  private Outcome apply(Committed entry) {
     return switch (entry) {
       case Committed.RecordsEntry(_, _, List<RecordChange> changes) -> change(changes);
       case Committed.CommandEntry command -> {
@@ -172,12 +126,12 @@ final class CommandApplier {
         if (required > state.featureLevel()) {
           yield new Outcome.FeatureLevelTooLow(required, state.featureLevel());
         }
-        yield decoded != null ? apply(decoded, command) : apply(command);
+        yield decodeAndApply(command);
       }
     };
   }
 
-  private Outcome apply(Committed.CommandEntry entry) {
+  private Outcome decodeAndApply(Committed.CommandEntry entry) {
     return switch (CommandCodec.read(entry.data())) {
       case CommandCodec.Content.Valid(Command command) -> apply(command, entry);
       case CommandCodec.Content.Unreadable(String reason) -> new Outcome.Unreadable(reason);

@@ -7,9 +7,11 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.KeyCounts;
 import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.AppliedState;
+import io.kvorum.node.core.kv.store.CompactionProgress;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.PartialEntry;
+import io.kvorum.node.core.kv.store.WouldWaitException;
 import java.util.List;
 
 /// The state machine: applies committed entries to a store, in log order. Only the apply stage
@@ -35,6 +37,7 @@ public final class KvStateMachine {
   private List<Alarm> alarms;
   private KeyCounts counts;
   private Accounts accounts;
+  private CompactionProgress compaction;
 
   private KvStateMachine(KvStore store, ApplyBounds bounds) {
     this.store = store;
@@ -45,6 +48,7 @@ public final class KvStateMachine {
     alarms = MetaRows.alarms(reader);
     counts = KeyCounts.read(reader);
     accounts = Accounts.read(reader);
+    compaction = CompactionProgress.read(reader);
   }
 
   public static KvStateMachine open(KvStore store) {
@@ -77,6 +81,10 @@ public final class KvStateMachine {
 
   private void commit(Workspace workspace, CommandApplier applier) {
     workspace.commit(applier.state());
+    adopt(workspace, applier);
+  }
+
+  private void adopt(Workspace workspace, CommandApplier applier) {
     state = applier.state().withBytesAdded(workspace.bytesAdded());
     alarms = applier.alarms();
     counts = workspace.counts();
@@ -100,7 +108,21 @@ public final class KvStateMachine {
 
   /// Returns a view of the current state. The caller must close it.
   public ReadView view() {
-    return new ReadView(store.snapshot(), state, new ReadView.Facts(alarms, accounts), counts);
+    followCompaction(store.latest());
+    return snapshot();
+  }
+
+  private ReadView snapshot() {
+    var facts = new ReadView.Facts(alarms, accounts, compaction.bytes());
+    return new ReadView(store.snapshot(), state, facts, counts);
+  }
+
+  /// [Compaction] runs beside this class, and changes its progress only until it has reached the
+  /// compact revision.
+  private void followCompaction(KvStore.Reader reader) {
+    if (compaction.finished() < state.compactRevision()) {
+      compaction = CompactionProgress.read(reader);
+    }
   }
 
   /// Applies consecutive entries, in one atomic write unless they change too much. The batch may
@@ -113,5 +135,21 @@ public final class KvStateMachine {
       commit(workspace, applier);
     }
     return new Applied(outcomes, workspace.events(), view());
+  }
+
+  /// Like `apply`, but only if that is little work and needs nothing from the disk.
+  ///
+  /// @throws WouldWaitException otherwise; nothing is applied then
+  public Applied applyAtOnce(List<Committed> batch) {
+    Workspace workspace = workspace();
+    workspace.neverWait();
+    followCompaction(workspace.stored());
+    var applier = new CommandApplier(workspace, state, alarms, accounts, bounds.answerBytes());
+    List<Outcome> outcomes = applier.apply(batch);
+    if (applier.state().appliedIndex() > state.appliedIndex()) {
+      workspace.commitAtOnce(applier.state());
+      adopt(workspace, applier);
+    }
+    return new Applied(outcomes, workspace.events(), snapshot());
   }
 }

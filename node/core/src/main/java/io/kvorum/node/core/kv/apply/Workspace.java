@@ -21,6 +21,7 @@ import io.kvorum.node.core.kv.store.MetaRows;
 import io.kvorum.node.core.kv.store.PartialEntry;
 import io.kvorum.node.core.kv.store.Rows;
 import io.kvorum.node.core.kv.store.StoredVersion;
+import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.node.core.kv.v2.V2Store;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -77,6 +78,7 @@ final class Workspace implements Keyspace {
   private final Map<Long, Optional<Lease>> leases = new HashMap<>();
   private final KeyCounts.Edit counts;
   private final V2Store v2;
+  private @Nullable CachedReader cached;
   private KvStore.Batch batch;
   private long bytesAdded;
   private boolean attachmentsChanged;
@@ -105,6 +107,18 @@ final class Workspace implements Keyspace {
     committed = counts;
     batch = store.newBatch();
     v2 = V2Store.over(store);
+  }
+
+  /// From now on, whatever may take long throws [WouldWaitException]. That includes every commit
+  /// but [#commitAtOnce], so the store is still unchanged then.
+  void neverWait() {
+    cached = new CachedReader(store);
+  }
+
+  private void mayWait() {
+    if (cached != null) {
+      throw new WouldWaitException();
+    }
   }
 
   ApplyBounds bounds() {
@@ -154,16 +168,27 @@ final class Workspace implements Keyspace {
 
   /// Writes the buffered changes together with `state`, and starts a new batch.
   void commit(AppliedState state) {
-    writeChangedCells();
-    v2.drainTo(batch);
-    committed = counts.write(batch, this);
-    state.withBytesAdded(bytesAdded).write(batch);
+    mayWait();
+    complete(state);
     store.write(batch);
     batch = store.newBatch();
     attachmentsChanged = false;
     cells.clear();
     readBytes = 0;
     heldBytes = 0;
+  }
+
+  /// Like `commit`, but never waits. The workspace takes no further changes.
+  void commitAtOnce(AppliedState state) {
+    complete(state);
+    store.writeAtOnce(batch);
+  }
+
+  private void complete(AppliedState state) {
+    writeChangedCells();
+    v2.drainTo(batch);
+    committed = counts.write(batch, this);
+    state.withBytesAdded(bytesAdded).write(batch);
   }
 
   /// Writes the buffered changes without the key counts and the state, for an import that writes
@@ -198,7 +223,7 @@ final class Workspace implements Keyspace {
     while (read < keys.size() && bytes < MAX_PREFETCHED_BYTES) {
       List<byte[]> some =
           keys.subList(read, Math.min(keys.size(), read + KvStore.Reader.KEYS_AT_ONCE));
-      List<byte @Nullable []> rows = store.latest().multiGet(Space.LIVE, some);
+      List<byte @Nullable []> rows = stored().multiGet(Space.LIVE, some);
       for (int i = 0; i < some.size(); i++) {
         byte[] row = rows.get(i);
         bytes += row == null ? 0 : row.length;
@@ -245,13 +270,13 @@ final class Workspace implements Keyspace {
     if (known != null) {
       return known;
     }
-    byte[] row = store.latest().get(Space.LIVE, key.array());
+    byte[] row = stored().get(Space.LIVE, key.array());
     return remember(key, row == null ? null : Rows.live(row));
   }
 
   @Override
   public KeyWalk walk(KeyRange range) {
-    KeyWalk live = new PresentKeys(store.latest(), counts.counts()).walk(range);
+    KeyWalk live = new PresentKeys(stored(), counts.counts()).walk(range);
     Bytes end = range.end();
     NavigableMap<Bytes, Cell> over =
         end == null
@@ -267,7 +292,7 @@ final class Workspace implements Keyspace {
 
   /// The keys as they were at an earlier revision, without anything that is not yet committed.
   Keyspace past(long revision, long current) {
-    return new PastKeys(new PresentKeys(store.latest(), committed), revision, current);
+    return new PastKeys(new PresentKeys(stored(), committed), revision, current);
   }
 
   /// Writes the key's next version.
@@ -357,7 +382,7 @@ final class Workspace implements Keyspace {
 
   private Optional<Lease> readLease(long id) {
     byte[] key = Rows.leaseKey(id);
-    byte[] row = store.latest().get(Space.LEASE, key);
+    byte[] row = stored().get(Space.LEASE, key);
     return row == null ? Optional.empty() : Optional.of(Rows.lease(key, row));
   }
 
@@ -372,12 +397,13 @@ final class Workspace implements Keyspace {
   }
 
   V2Store v2() {
+    mayWait();
     return v2;
   }
 
   /// The store, without the changes that are not committed yet.
   KvStore.Reader stored() {
-    return store.latest();
+    return cached == null ? store.latest() : cached;
   }
 
   /// The store's batch, for changes that are not read again before the commit.
@@ -394,12 +420,12 @@ final class Workspace implements Keyspace {
 
   /// Returns up to `limit` stored keys of a lease in order, starting at `from`.
   List<Bytes> leaseKeys(long id, Bytes from, int limit) {
-    return MetaRows.leaseKeys(store.latest(), id, from, limit);
+    return MetaRows.leaseKeys(stored(), id, from, limit);
   }
 
   /// Whether all stored keys of a lease match the predicate.
   boolean allAttached(long id, Predicate<Bytes> predicate) {
-    return MetaRows.allAttached(store.latest(), id, predicate);
+    return MetaRows.allAttached(stored(), id, predicate);
   }
 
   void change(RecordChange change) {

@@ -46,18 +46,18 @@ public final class ReadView implements AutoCloseable {
   private final AppliedState state;
   private final Facts facts;
   private final PresentKeys present;
-  private final long bytesRemoved;
 
   public ReadView(KvStore.Snapshot snapshot, AppliedState state, Facts facts, KeyCounts counts) {
     this.snapshot = snapshot;
     this.state = state;
     this.facts = facts;
     present = new PresentKeys(snapshot, counts);
-    bytesRemoved = CompactionProgress.read(snapshot).bytes();
   }
 
   /// The state that is kept in memory.
-  public record Facts(List<Alarm> alarms, Accounts accounts) {}
+  ///
+  /// @param bytesRemoved see [CompactionProgress]
+  public record Facts(List<Alarm> alarms, Accounts accounts, long bytesRemoved) {}
 
   /// Retains the view for one more reader, unless the last one has already closed it.
   public boolean maybeRetain() {
@@ -93,7 +93,7 @@ public final class ReadView implements AutoCloseable {
 
   /// The size of the retained keys, values and history. The quota applies to this number.
   public long bytesInUse() {
-    return BASE_BYTES + state.bytesAdded() - bytesRemoved;
+    return BASE_BYTES + state.bytesAdded() - facts.bytesRemoved();
   }
 
   /// The number of keys that exist.

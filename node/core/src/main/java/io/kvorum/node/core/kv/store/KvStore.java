@@ -131,6 +131,16 @@ public interface KvStore {
   /// Applies the batch, which must not be used again.
   void write(Batch batch);
 
+  /// Like `latest().get`, but never waits for the disk.
+  ///
+  /// @throws WouldWaitException if the answer is not in memory
+  byte @Nullable [] getCached(Space space, byte[] key);
+
+  /// Like `write`, but never waits for the disk.
+  ///
+  /// @throws WouldWaitException if the store takes no writes at the moment; nothing is written then
+  void writeAtOnce(Batch batch);
+
   /// Makes every batch written so far durable, and returns when it is.
   void flush();
 
