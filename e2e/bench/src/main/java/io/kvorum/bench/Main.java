@@ -1,6 +1,7 @@
 package io.kvorum.bench;
 
 import io.kvorum.bench.cli.CompareCommand;
+import io.kvorum.bench.cli.KubernetesCommand;
 import io.kvorum.bench.cli.LoadCommands;
 import io.kvorum.bench.cli.MicroCommand;
 import io.kvorum.bench.load.LibraryLogging;
@@ -27,6 +28,7 @@ import picocli.CommandLine.ParameterException;
       LoadCommands.KeepAlive.class,
       LoadCommands.Lock.class,
       CompareCommand.class,
+      KubernetesCommand.class,
       MicroCommand.class
     })
 public final class Main {

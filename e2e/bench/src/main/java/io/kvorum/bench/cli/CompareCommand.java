@@ -177,7 +177,6 @@ public final class CompareCommand implements Callable<Integer> {
     if (settleSeconds < 0 || pauseSeconds < 0) {
       throw new IllegalArgumentException("--settle and --pause must not be negative");
     }
-    Path base = folder != null ? folder : SystemUnderTest.projectRoot().resolve("target/bench");
     List<SystemUnderTest> contenders =
         systems.stream()
             .map(SystemUnderTest::parse)
@@ -204,7 +203,7 @@ public final class CompareCommand implements Callable<Integer> {
             full ? List.of(loadedKeys, FULL_KEYS) : List.of(loadedKeys),
             watchers,
             quotaBytes,
-            base.toAbsolutePath());
+            dataFolder(folder));
     ComparisonResults results = new ComparisonRun(settings).run();
     output.print(() -> ComparisonTable.text(results), () -> ComparisonTable.json(results));
     return 0;
@@ -237,7 +236,13 @@ public final class CompareCommand implements Callable<Integer> {
     return kind.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  private static Duration duration(double seconds) {
+  static Path dataFolder(@Nullable Path given) {
+    return given != null
+        ? given.toAbsolutePath()
+        : SystemUnderTest.projectRoot().resolve("target/bench");
+  }
+
+  static Duration duration(double seconds) {
     return Duration.ofNanos((long) (seconds * 1e9));
   }
 }

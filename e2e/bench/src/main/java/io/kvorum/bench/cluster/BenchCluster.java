@@ -42,6 +42,13 @@ public final class BenchCluster implements AutoCloseable {
   /// About ten seconds of polls, for the first election.
   private static final int ELECTION_POLLS = 500;
 
+  /// Members count as idle when they stay below this share of a CPU. Three members that only
+  /// exchange heartbeats use a few percent.
+  private static final double REST_CPU_SHARE = 0.15;
+
+  private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long MAX_REST_NANOS = TimeUnit.SECONDS.toNanos(20);
+
   private final SystemUnderTest contender;
   private final long quotaBytes;
   private final Path folder;
@@ -312,13 +319,31 @@ public final class BenchCluster implements AutoCloseable {
     throw new IllegalStateException("the cluster has no leader");
   }
 
+  public List<LoadEndpoint> endpoints() {
+    return members.stream().map(ServerProcess::endpoint).toList();
+  }
+
   /// A connection to each member; the caller closes them.
   public List<ManagedChannel> openChannels() {
-    return members.stream().map(ServerProcess::endpoint).map(polling::open).toList();
+    return endpoints().stream().map(polling::open).toList();
   }
 
   public double cpuSeconds() {
     return members.stream().mapToDouble(ServerProcess::cpuSeconds).sum();
+  }
+
+  /// Waits until the members are idle, or for 20 seconds.
+  public void awaitRest() {
+    long begun = System.nanoTime();
+    double looked = cpuSeconds();
+    while (System.nanoTime() - begun < MAX_REST_NANOS) {
+      LockSupport.parkNanos(REST_NANOS);
+      double now = cpuSeconds();
+      if (now - looked < REST_CPU_SHARE * REST_NANOS / 1e9) {
+        return;
+      }
+      looked = now;
+    }
   }
 
   public double residentMegabytes() {

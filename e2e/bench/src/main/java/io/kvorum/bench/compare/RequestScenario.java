@@ -10,7 +10,6 @@ import io.kvorum.bench.load.LoadResult;
 import io.kvorum.bench.load.RequestTemplate;
 import io.kvorum.bench.load.UnaryWorkload;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /// Measures puts, reads and transactions against the leader of a warmed-up cluster.
@@ -26,13 +25,6 @@ record RequestScenario(int members) implements BenchScenario {
 
   /// Half reads and half puts, to warm up both code paths.
   private static final double SETTLING_READ_RATIO = 0.5;
-
-  /// Members count as idle when they stay below this share of a CPU. Three members that only
-  /// exchange heartbeats use a few percent.
-  private static final double REST_CPU_SHARE = 0.15;
-
-  private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final long MAX_REST_NANOS = TimeUnit.SECONDS.toNanos(20);
 
   @Override
   public String name() {
@@ -157,19 +149,6 @@ record RequestScenario(int members) implements BenchScenario {
       var work = UnaryWorkload.mixed(connections, reads, puts(settings), SETTLING_READ_RATIO);
       new Load(connections.loop(), LoadPlan.during(PRELOAD_CLIENTS, settle), work).run();
     }
-    awaitRest(cluster);
-  }
-
-  private static void awaitRest(BenchCluster cluster) {
-    long begun = System.nanoTime();
-    double looked = cluster.cpuSeconds();
-    while (System.nanoTime() - begun < MAX_REST_NANOS) {
-      LockSupport.parkNanos(REST_NANOS);
-      double now = cluster.cpuSeconds();
-      if (now - looked < REST_CPU_SHARE * REST_NANOS / 1e9) {
-        return;
-      }
-      looked = now;
-    }
+    cluster.awaitRest();
   }
 }

@@ -7,7 +7,7 @@ import java.lang.management.ManagementFactory;
 import java.util.OptionalDouble;
 
 /// Measures the CPU time and disk writes since it was created.
-final class ResourceMeter {
+public final class ResourceMeter {
 
   private final BenchCluster cluster;
   private final double cpuSeconds;
@@ -45,7 +45,8 @@ final class ResourceMeter {
         .with(BenchMetric.FAILED, (double) failed);
   }
 
-  private static double ownCpuSeconds() {
+  /// The CPU time of this process so far.
+  public static double ownCpuSeconds() {
     return ManagementFactory.getOperatingSystemMXBean()
             instanceof com.sun.management.OperatingSystemMXBean system
         ? system.getProcessCpuTime() / 1e9

@@ -15,7 +15,7 @@ public final class LatencyHistogram {
   private long sumNanos;
   private long maxNanos;
 
-  void record(long nanos) {
+  public void record(long nanos) {
     counts[bucket(Math.max(nanos, 0))]++;
     total++;
     sumNanos += nanos;

@@ -1,0 +1,176 @@
+package io.kvorum.bench.kubernetes;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Channel;
+import io.grpc.Status;
+import io.kvorum.bench.load.Connections;
+import io.kvorum.node.proto.etcd.Compare;
+import io.kvorum.node.proto.etcd.DeleteRangeRequest;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.LeaseGrantRequest;
+import io.kvorum.node.proto.etcd.LeaseGrantResponse;
+import io.kvorum.node.proto.etcd.LeaseGrpc;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.RangeResponse;
+import io.kvorum.node.proto.etcd.RequestOp;
+import io.kvorum.node.proto.etcd.TxnRequest;
+import io.kvorum.node.proto.etcd.TxnResponse;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// The requests of one API server to its member, over one connection for each resource.
+///
+/// A write yields the revision that it made, or 0 if it changed nothing.
+final class ApiServerClient {
+
+  /// The connections of all API servers together.
+  static final int CONNECTIONS = KubernetesModel.API_SERVERS * RegistryResource.values().length;
+
+  /// A guard fails only if an earlier write took effect without an answer.
+  private static final int MAX_ATTEMPTS = 3;
+
+  private final Map<RegistryResource, Channel> channels = new EnumMap<>(RegistryResource.class);
+  private @Nullable CompletableFuture<Long> eventLease;
+  private long eventLeaseNanos;
+  private int eventsOfLease;
+
+  ApiServerClient(Connections connections, int number) {
+    int connection = number;
+    for (RegistryResource resource : RegistryResource.values()) {
+      channels.put(resource, connections.channel(connection));
+      connection += KubernetesModel.API_SERVERS;
+    }
+  }
+
+  Channel channel(RegistryResource resource) {
+    return Objects.requireNonNull(channels.get(resource));
+  }
+
+  CompletableFuture<Long> create(RegistryObject object) {
+    return create(object, 0);
+  }
+
+  CompletableFuture<Long> createEvent(RegistryObject event) {
+    return eventLease().thenCompose(lease -> create(event, lease));
+  }
+
+  private CompletableFuture<Long> create(RegistryObject object, long lease) {
+    return send(object, guarded(object, object.key(), object.put(lease)))
+        .thenCompose(response -> response.getSucceeded() ? written(object, response) : conflict());
+  }
+
+  private CompletableFuture<Long> eventLease() {
+    long now = System.nanoTime();
+    if (eventLease == null
+        || eventLease.isCompletedExceptionally()
+        || eventsOfLease == KubernetesModel.EVENTS_PER_LEASE
+        || now - eventLeaseNanos > TimeUnit.SECONDS.toNanos(KubernetesModel.LEASE_REUSE_SECONDS)) {
+      long ttl = KubernetesModel.EVENT_TTL_SECONDS + KubernetesModel.LEASE_REUSE_SECONDS;
+      eventLease =
+          FutureCall.start(
+                  channel(RegistryResource.EVENTS),
+                  LeaseGrpc.getLeaseGrantMethod(),
+                  LeaseGrantRequest.newBuilder().setTTL(ttl).build())
+              .thenApply(LeaseGrantResponse::getID);
+      eventLeaseNanos = now;
+      eventsOfLease = 0;
+    }
+    eventsOfLease++;
+    return eventLease;
+  }
+
+  CompletableFuture<Long> update(RegistryObject object) {
+    RequestOp put = object.put(0);
+    return change(object, put.getRequestPut().getKey(), put, 1);
+  }
+
+  CompletableFuture<Long> delete(RegistryObject object) {
+    ByteString key = object.key();
+    var delete = DeleteRangeRequest.newBuilder().setKey(key);
+    return change(object, key, RequestOp.newBuilder().setRequestDeleteRange(delete).build(), 1);
+  }
+
+  /// If the guard fails, the transaction reads the object, and the next attempt uses its revision.
+  private CompletableFuture<Long> change(
+      RegistryObject object, ByteString key, RequestOp write, int attempt) {
+    var read = RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key));
+    return send(object, guarded(object, key, write).addFailure(read))
+        .thenCompose(response -> {
+          if (response.getSucceeded()) {
+            return written(object, response);
+          }
+          RangeResponse found = response.getResponses(0).getResponseRange();
+          object.storedAt(found.getKvsCount() == 0 ? 0 : found.getKvs(0).getModRevision());
+          return attempt == MAX_ATTEMPTS ? conflict() : change(object, key, write, attempt + 1);
+        });
+  }
+
+  private static TxnRequest.Builder guarded(
+      RegistryObject object, ByteString key, RequestOp write) {
+    return TxnRequest.newBuilder()
+        .addCompare(
+            Compare.newBuilder()
+                .setKey(key)
+                .setTarget(Compare.CompareTarget.MOD)
+                .setModRevision(object.revision()))
+        .addSuccess(write);
+  }
+
+  private CompletableFuture<TxnResponse> send(RegistryObject object, TxnRequest.Builder txn) {
+    return FutureCall.start(channel(object.resource()), KVGrpc.getTxnMethod(), txn.build());
+  }
+
+  private static CompletableFuture<Long> written(RegistryObject object, TxnResponse response) {
+    long revision = response.getHeader().getRevision();
+    boolean deletion = response.getResponses(0).hasResponseDeleteRange();
+    boolean changed = !deletion || object.revision() != 0;
+    object.storedAt(deletion ? 0 : revision);
+    return CompletableFuture.completedFuture(changed ? revision : 0);
+  }
+
+  private static CompletableFuture<Long> conflict() {
+    return CompletableFuture.failedFuture(
+        Status.ABORTED.withDescription("another client writes the same keys").asException());
+  }
+
+  CompletableFuture<RangeResponse> get(RegistryObject object) {
+    return range(object.resource(), RangeRequest.newBuilder().setKey(object.key()));
+  }
+
+  /// Lists a namespace's Pods page by page, all at the revision of the first page.
+  ///
+  /// @return the number of Pods
+  CompletableFuture<Long> listPods(long namespace, int pageObjects) {
+    String prefix = RegistryResource.PODS.namespacePrefix(namespace);
+    return pages(
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8(prefix))
+            .setRangeEnd(RegistryResource.endOf(prefix))
+            .setLimit(pageObjects),
+        0);
+  }
+
+  private CompletableFuture<Long> pages(RangeRequest.Builder request, long listed) {
+    return range(RegistryResource.PODS, request)
+        .thenCompose(page -> {
+          long total = listed + page.getKvsCount();
+          if (!page.getMore()) {
+            return CompletableFuture.completedFuture(total);
+          }
+          if (request.getRevision() == 0) {
+            request.setRevision(page.getHeader().getRevision());
+          }
+          ByteString last = page.getKvsList().getLast().getKey();
+          return pages(request.setKey(last.concat(ByteString.copyFrom(new byte[1]))), total);
+        });
+  }
+
+  private CompletableFuture<RangeResponse> range(
+      RegistryResource resource, RangeRequest.Builder request) {
+    return FutureCall.start(channel(resource), KVGrpc.getRangeMethod(), request.build());
+  }
+}

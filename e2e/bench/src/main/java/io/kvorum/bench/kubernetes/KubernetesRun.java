@@ -1,0 +1,87 @@
+package io.kvorum.bench.kubernetes;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.bench.cluster.BenchCluster;
+import io.kvorum.bench.cluster.SystemUnderTest;
+import io.kvorum.bench.compare.ComparisonRun;
+import io.kvorum.bench.load.Connections;
+import io.kvorum.bench.load.LoadEndpoint;
+import io.kvorum.bench.load.SecurityOptions;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/// A run of `bench kubernetes`.
+///
+/// @param nodes the size of the only trial, or of a search's first
+/// @param find whether to search for the largest size that passes
+/// @param duration the length of each trial
+public record KubernetesRun(int nodes, boolean find, Duration warmUp, Duration duration) {
+
+  private static final int MEMBERS = 3;
+
+  /// Enough for ten minutes of history at 130,000 nodes.
+  private static final long QUOTA_BYTES = 32L << 30;
+
+  private static final long COUNT_TIMEOUT_SECONDS = 20;
+
+  public KubernetesRun {
+    if (nodes < 1 || nodes > NodeSearch.MAX_NODES) {
+      throw new IllegalArgumentException(
+          "--nodes is %d; it must be between 1 and %d".formatted(nodes, NodeSearch.MAX_NODES));
+    }
+    if (!duration.isPositive() || warmUp.isNegative()) {
+      throw new IllegalArgumentException(
+          "--duration must be more than 0, and --warm-up must not be negative");
+    }
+  }
+
+  /// Runs on a new cluster of each system in turn, with TLS.
+  public KubernetesTable onSystems(List<SystemUnderTest> systems, Path folder) {
+    List<String> versions = systems.stream().map(SystemUnderTest::version).toList();
+    var all = new ArrayList<SystemTrials>();
+    for (int i = 0; i < systems.size(); i++) {
+      SystemUnderTest system = systems.get(i).withTls();
+      String description = "%s, %d members with TLS".formatted(versions.get(i), MEMBERS);
+      ComparisonRun.say(system.name() + ": " + description);
+      try (var cluster = new BenchCluster(system, MEMBERS, folder, QUOTA_BYTES)) {
+        all.add(
+            new TrialSeries(this, cluster.endpoints(), cluster.security(), Optional.of(cluster))
+                .run(system.name(), description));
+      }
+    }
+    return table(all);
+  }
+
+  /// Runs on a store that is already there. It must be empty, because the load compacts its history
+  /// and would look like real objects to a Kubernetes that uses it.
+  public KubernetesTable onEndpoints(List<LoadEndpoint> endpoints, SecurityOptions security) {
+    long keys = countKeys(endpoints, security);
+    if (keys > 0) {
+      throw new IllegalStateException(
+          "the store at %s holds %d keys; this load needs an empty store"
+              .formatted(endpoints.getFirst(), keys));
+    }
+    var series = new TrialSeries(this, endpoints, security, Optional.empty());
+    return table(List.of(series.run("store", endpoints.toString())));
+  }
+
+  private static long countKeys(List<LoadEndpoint> endpoints, SecurityOptions security) {
+    ByteString all = ByteString.copyFrom(new byte[1]);
+    try (var connections = new Connections(endpoints, 1, security).open()) {
+      return KVGrpc.newBlockingStub(connections.channel(0))
+          .withDeadlineAfter(COUNT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+          .range(RangeRequest.newBuilder().setKey(all).setRangeEnd(all).setCountOnly(true).build())
+          .getCount();
+    }
+  }
+
+  private KubernetesTable table(List<SystemTrials> systems) {
+    return new KubernetesTable(this, systems, Runtime.getRuntime().availableProcessors());
+  }
+}

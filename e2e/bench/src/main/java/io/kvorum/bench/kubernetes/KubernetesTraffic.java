@@ -1,0 +1,176 @@
+package io.kvorum.bench.kubernetes;
+
+import io.kvorum.bench.load.Connections;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.LongFunction;
+import java.util.stream.IntStream;
+
+/// Everything that the API servers of a cluster ask of the store, as flows of requests. The API
+/// servers take turns. It is confined to the event loop.
+final class KubernetesTraffic {
+
+  private final ObjectPopulation population;
+  private final TrialTally tally;
+  private final List<ApiServerClient> servers;
+  private final ApiServerCompactor compactor;
+  private final List<CacheWatch> watches = new ArrayList<>();
+  private final List<RequestFlow> flows = new ArrayList<>();
+
+  /// The objects with a write in flight.
+  private final Set<RegistryObject> busy = new HashSet<>();
+
+  private long begunNanos;
+
+  KubernetesTraffic(Connections connections, ObjectPopulation population, TrialTally tally) {
+    this.population = population;
+    this.tally = tally;
+    this.servers =
+        IntStream.range(0, KubernetesModel.API_SERVERS)
+            .mapToObj(number -> new ApiServerClient(connections, number))
+            .toList();
+    this.compactor = new ApiServerCompactor(server(0).channel(RegistryResource.NODES));
+  }
+
+  /// Starts all watches after the current revision.
+  CompletableFuture<Void> watch() {
+    return server(0)
+        .get(population.node(0))
+        .thenCompose(response -> watchFrom(response.getHeader().getRevision() + 1));
+  }
+
+  private CompletableFuture<Void> watchFrom(long revision) {
+    for (ApiServerClient server : servers) {
+      for (RegistryResource resource : RegistryResource.WATCHED) {
+        watches.add(new CacheWatch(server.channel(resource), resource, revision, tally));
+      }
+    }
+    return CompletableFuture.allOf(
+        watches.stream().map(CacheWatch::created).toArray(CompletableFuture<?>[]::new));
+  }
+
+  /// Starts the clock, and returns the flows of a trial.
+  List<RequestFlow> begin(TrialPlan plan) {
+    begunNanos = System.nanoTime();
+    int nodes = plan.nodes();
+    addWrites(
+        KubernetesModel.LEASE_RENEWAL_SECONDS / nodes,
+        0,
+        turn -> population.lease(turn % nodes),
+        ApiServerClient::update);
+    addWrites(
+        KubernetesModel.NODE_STATUS_SECONDS / nodes,
+        0,
+        turn -> population.node(turn % nodes),
+        ApiServerClient::update);
+    addPods(KubernetesModel.POD_REPLACEMENT_SECONDS / nodes);
+    // A search that steps back leaves the larger trial's Pods. Fewer lists make up for longer ones.
+    addOthers(
+        KubernetesModel.LIST_SECONDS / KubernetesModel.NAMESPACES * population.nodeCount() / nodes,
+        "a list",
+        turn -> server(turn).listPods(turn, KubernetesModel.PAGE_OBJECTS));
+    addOthers(plan.compactionSeconds(), "a compaction", _ -> compactor.nextRound());
+    flows.add(
+        new RequestFlow(
+            KubernetesModel.PROGRESS_REQUEST_SECONDS / watches.size(),
+            0,
+            false,
+            (turn, _) -> watches.get((int) (turn % watches.size())).requestProgress()));
+    return flows;
+  }
+
+  long elapsedNanos() {
+    return System.nanoTime() - begunNanos;
+  }
+
+  /// In each period one Pod is at each step of its life. Pods are created at one end of the
+  /// population and deleted at the other, so a step finds its Pod by the distance from an end.
+  private void addPods(double period) {
+    int podsPerStep = (int) Math.ceil(KubernetesModel.POD_STEP_SECONDS / period);
+    double steps = KubernetesModel.UPDATES_OF_NEW_POD + 3;
+    addWrites(period, 0, _ -> population.newPod(), ApiServerClient::create);
+    for (int step = 1; step <= KubernetesModel.UPDATES_OF_NEW_POD; step++) {
+      int younger = step * podsPerStep;
+      addWrites(period, step / steps, _ -> population.youngPod(younger), ApiServerClient::update);
+    }
+    addWrites(
+        period, (steps - 2) / steps, _ -> population.oldPod(podsPerStep), ApiServerClient::update);
+    addWrites(
+        period, (steps - 1) / steps, _ -> population.removeOldestPod(), ApiServerClient::delete);
+    addOthers(
+        period / KubernetesModel.READS_PER_POD,
+        "a read",
+        turn -> server(turn).get(population.oldPod(turn % 2 == 0 ? podsPerStep : 0)));
+    addWrites(
+        period / KubernetesModel.EVENTS_PER_POD,
+        0,
+        _ -> population.newEvent(),
+        ApiServerClient::createEvent);
+  }
+
+  private void addOthers(double period, String what, LongFunction<CompletableFuture<?>> request) {
+    flows.add(
+        new RequestFlow(period, 0, false, (turn, _) -> tally.follow(what, request.apply(turn))));
+  }
+
+  private void addWrites(
+      double period,
+      double phase,
+      LongFunction<RegistryObject> objects,
+      BiFunction<ApiServerClient, RegistryObject, CompletableFuture<Long>> write) {
+    RequestFlow.Action action =
+        (turn, dueNanos) -> {
+          RegistryObject object = objects.apply(turn);
+          tally.writeSent();
+          if (busy.add(object)) {
+            follow(object, write.apply(server(turn), object), dueNanos);
+          } else {
+            tally.writeFailed("the object's previous write had no answer yet");
+          }
+        };
+    flows.add(new RequestFlow(period, phase, true, action));
+  }
+
+  private void follow(RegistryObject object, CompletableFuture<Long> write, long dueNanos) {
+    var _ =
+        write.whenComplete((revision, failure) -> {
+          busy.remove(object);
+          if (failure == null) {
+            acknowledged(object.resource(), revision, dueNanos);
+          } else {
+            tally.writeFailed(FutureCall.describe(failure));
+          }
+        });
+  }
+
+  private void acknowledged(RegistryResource resource, long revision, long dueNanos) {
+    long now = System.nanoTime();
+    tally.writeAnswered(now - begunNanos - dueNanos);
+    for (CacheWatch watch : watches) {
+      if (watch.resource() == resource && revision != 0) {
+        watch.audit().acknowledged(revision, now);
+      }
+    }
+  }
+
+  private ApiServerClient server(long turn) {
+    return servers.get((int) (turn % servers.size()));
+  }
+
+  boolean watchesHaveCaughtUp() {
+    return watches.stream().allMatch(watch -> watch.audit().hasCaughtUp());
+  }
+
+  long worstLagNanos() {
+    long now = System.nanoTime();
+    return watches.stream().mapToLong(watch -> watch.audit().worstLagNanos(now)).max().orElse(0);
+  }
+
+  int compactions() {
+    return compactor.compactions();
+  }
+}

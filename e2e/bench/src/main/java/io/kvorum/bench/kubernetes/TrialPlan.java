@@ -1,0 +1,14 @@
+package io.kvorum.bench.kubernetes;
+
+import java.time.Duration;
+
+/// The size and length of one trial.
+///
+/// @param patience the trial ends early if the writes or a watch fall this far behind
+record TrialPlan(int nodes, Duration duration, Duration patience) {
+
+  /// The time between the compactor's rounds. It is shortened so that every trial has a compaction.
+  double compactionSeconds() {
+    return Math.min(KubernetesModel.COMPACTION_SECONDS, duration.toNanos() / 2e9);
+  }
+}

@@ -1,0 +1,101 @@
+package io.kvorum.bench.kubernetes;
+
+import io.kvorum.bench.cluster.BenchCluster;
+import io.kvorum.bench.compare.ComparisonRun;
+import io.kvorum.bench.compare.ResourceMeter;
+import io.kvorum.bench.load.Connections;
+import io.kvorum.bench.load.LoadEndpoint;
+import io.kvorum.bench.load.SecurityOptions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.function.ToDoubleFunction;
+
+/// Runs a warm-up and then one trial, or a search, on one store.
+final class TrialSeries {
+
+  /// A store that is this far behind has failed the trial. Waiting longer only costs time.
+  private static final Duration PATIENCE = Duration.ofSeconds(5);
+
+  private final KubernetesRun settings;
+  private final List<LoadEndpoint> endpoints;
+  private final SecurityOptions security;
+  private final Optional<BenchCluster> cluster;
+  private final ObjectPopulation population = new ObjectPopulation();
+
+  /// Prepares the trials of a store.
+  ///
+  /// @param cluster the store's members, if they run on this machine
+  TrialSeries(
+      KubernetesRun settings,
+      List<LoadEndpoint> endpoints,
+      SecurityOptions security,
+      Optional<BenchCluster> cluster) {
+    this.settings = settings;
+    this.endpoints = endpoints;
+    this.security = security;
+    this.cluster = cluster;
+  }
+
+  SystemTrials run(String name, String description) {
+    var trials = new ArrayList<SystemTrials.Trial>();
+    try {
+      warmUp();
+      NodeSearch search = NodeSearch.START;
+      OptionalInt next = OptionalInt.of(settings.nodes());
+      while (next.isPresent()) {
+        SystemTrials.Trial trial = measure(next.getAsInt(), settings.duration());
+        trials.add(trial);
+        ComparisonRun.say("  " + KubernetesTable.progress(trial));
+        search = search.after(next.getAsInt(), trial.result().passed());
+        next = settings.find() ? search.next() : OptionalInt.empty();
+      }
+      return new SystemTrials(name, description, trials, Optional.empty());
+    } catch (IllegalStateException e) {
+      return new SystemTrials(
+          name, description, trials, Optional.of(String.valueOf(e.getMessage())));
+    }
+  }
+
+  /// Members run for days, so their compilers should not be measured, nor the generator's.
+  private void warmUp() {
+    if (!settings.warmUp().isZero()) {
+      SystemTrials.Trial trial = measure(settings.nodes(), settings.warmUp());
+      ComparisonRun.say("  warm-up, " + KubernetesTable.progress(trial));
+      if (!trial.result().faults().isEmpty()) {
+        throw new IllegalStateException("in the warm-up: " + trial.result().faults());
+      }
+    }
+  }
+
+  private SystemTrials.Trial measure(int nodes, Duration duration) {
+    try (var connections =
+        new Connections(endpoints, ApiServerClient.CONNECTIONS, security).open()) {
+      if (nodes > population.nodeCount()) {
+        ComparisonRun.say(String.format(Locale.ROOT, "  storing the objects of %,d nodes", nodes));
+        population.add(nodes - population.nodeCount(), connections);
+      }
+      cluster.ifPresent(BenchCluster::awaitRest);
+      var trial =
+          new KubernetesTrial(new TrialPlan(nodes, duration, PATIENCE), connections, population);
+      long begun = System.nanoTime();
+      double servers = ofMembers(BenchCluster::cpuSeconds).orElse(0);
+      double own = ResourceMeter.ownCpuSeconds();
+      TrialResult result = trial.run();
+      double seconds = (System.nanoTime() - begun) / 1e9;
+      return new SystemTrials.Trial(
+          result,
+          ofMembers(members -> (members.cpuSeconds() - servers) / seconds),
+          ofMembers(BenchCluster::residentMegabytes),
+          (ResourceMeter.ownCpuSeconds() - own) / seconds);
+    }
+  }
+
+  private OptionalDouble ofMembers(ToDoubleFunction<BenchCluster> figure) {
+    return cluster.stream().mapToDouble(figure).findFirst();
+  }
+}

@@ -1,0 +1,24 @@
+package io.kvorum.bench.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.OptionalInt;
+import org.junit.jupiter.api.Test;
+
+class NodeSearchTest {
+
+  @Test
+  void everyCapacityIsFoundWithinATenthInFewTrials() {
+    for (int capacity = 0; capacity < 2 * NodeSearch.MAX_NODES; capacity += 1 + capacity / 50) {
+      NodeSearch search = NodeSearch.START;
+      int trials = 0;
+      for (var next = OptionalInt.of(4_000); next.isPresent(); next = search.next()) {
+        search = search.after(next.getAsInt(), next.getAsInt() <= capacity);
+        trials++;
+        assertThat(trials).isLessThan(20);
+      }
+      int reachable = Math.min(capacity, NodeSearch.MAX_NODES);
+      assertThat(search.passed()).isBetween(reachable - Math.max(200, reachable / 10), reachable);
+    }
+  }
+}
