@@ -31,6 +31,9 @@ final class Follower implements Role {
   /// The leader asked for an election while a membership change was still to be applied.
   private boolean campaignWhenApplied;
 
+  /// Whether this member started as the only voter, and has no leader to wait for.
+  private boolean campaignAfterReplay;
+
   Follower(Raft raft, MemberId leader) {
     this.raft = raft;
     this.leader = leader;
@@ -186,9 +189,15 @@ final class Follower implements Role {
     }
   }
 
+  void campaignAfterReplay() {
+    campaignAfterReplay = true;
+  }
+
   void onApplied() {
     if (campaignWhenApplied && raft.canCampaign()) {
       raft.becomeCandidate(true);
+    } else if (campaignAfterReplay && leader.isNone() && raft.canCampaign()) {
+      raft.becomePreCandidate();
     }
   }
 

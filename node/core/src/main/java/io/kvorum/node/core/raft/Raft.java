@@ -254,10 +254,14 @@ public final class Raft {
     }
   }
 
-  /// Campaigns now if allowed. Used when the only voter starts, and in tests.
+  /// Campaigns now if allowed. Used when the only voter starts, and in tests. If the only voter
+  /// must first replay its log, it campaigns right after that.
   public void campaign() {
     if (!(role instanceof Leader)) {
       tryCampaign();
+    }
+    if (role instanceof Follower follower && membership.voters().equals(List.of(config.self()))) {
+      follower.campaignAfterReplay();
     }
     log.checkOrder();
   }

@@ -76,6 +76,22 @@ class PaperTest {
   }
 
   @Test
+  void onlyVoter_leadsOnceItHasReplayedItsLog_withoutATick() {
+    step(SECOND, append(2, FOUNDED, 2, entry(2, 2)));
+    var committed = new HardState(2, MemberId.NONE, 2);
+    raft =
+        new Raft(
+            RaftConfig.standard(SELF, ELECTION_TICKS, 1),
+            new Restored(committed, FOUNDED, Membership.of(List.of(SELF), List.of())),
+            disk,
+            new SplittableRandom(1));
+    raft.campaign();
+    assertThat(raft.canCampaign()).as("the entry might change the membership").isFalse();
+    run();
+    assertThat(raft.isLeader()).isTrue();
+  }
+
+  @Test
   void requestWithStaleTerm_isRejected() {
     step(SECOND, append(5, FOUNDED, 1));
     assertThat(step(THIRD, append(4, FOUNDED, 1, entry(4, 2))))
