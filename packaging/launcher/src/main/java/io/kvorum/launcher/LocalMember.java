@@ -2,6 +2,7 @@ package io.kvorum.launcher;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -22,6 +23,7 @@ record LocalMember(Procfile.Entry entry, Path base) {
 
   private static final Duration POLL = Duration.ofMillis(100);
   private static final int LOG_LINES_SHOWN = 5;
+  private static final int REACTION_MILLIS = 10_000;
 
   private interface Condition {
     boolean holds() throws IOException, InterruptedException;
@@ -88,7 +90,8 @@ record LocalMember(Procfile.Entry entry, Path base) {
         && new ProcessBuilder("flock", "-n", lock.toString(), "true").start().waitFor() != 0;
   }
 
-  /// Whether the client port accepts connections.
+  /// Whether the client port is served. A restarting member listens before it serves, so this waits
+  /// for it to react to the end of the input.
   boolean isServing() {
     String address = entry.address();
     int colon = address.lastIndexOf(':');
@@ -97,7 +100,10 @@ record LocalMember(Procfile.Entry entry, Path base) {
     }
     try (var socket =
         new Socket(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)))) {
-      return socket.isConnected();
+      socket.setSoTimeout(REACTION_MILLIS);
+      socket.shutdownOutput();
+      socket.getInputStream().transferTo(OutputStream.nullOutputStream());
+      return true;
     } catch (IOException | IllegalArgumentException _) {
       return false;
     }

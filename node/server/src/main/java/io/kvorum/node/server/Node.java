@@ -12,6 +12,7 @@ import io.kvorum.node.runtime.config.V2ProxyConfig;
 import io.kvorum.node.runtime.config.Version;
 import io.kvorum.node.runtime.logging.Logs;
 import io.kvorum.node.runtime.logging.RateLimitedLog;
+import io.kvorum.node.runtime.port.EarlySockets;
 import io.kvorum.node.runtime.port.EventLoops;
 import io.kvorum.node.runtime.process.ProcessExit;
 import io.kvorum.node.runtime.process.Signals;
@@ -118,8 +119,13 @@ final class Node {
     String founders;
     try (Member.Preparation _ = start.prepare();
         DataDirectory directory =
-            DataDirectory.open(config.dataDirectory(), config.logDirectory())) {
-      return run(directory);
+            DataDirectory.open(config.dataDirectory(), config.logDirectory());
+        var early = new EarlySockets()) {
+      // A new member refuses clients, because it may wait for its cluster without end.
+      if (directory.isFormed()) {
+        ClientPorts.listenEarly(config.listen(), early);
+      }
+      return run(directory, early);
     } catch (FullClusterException full) {
       if (!config.proxy().fallback()
           || !(config.cluster().discovery().orElse(null) instanceof DiscoveryConfig.Http)) {
@@ -198,14 +204,14 @@ final class Node {
         .log("starting");
   }
 
-  private ExitCode run(DataDirectory directory) throws IOException {
+  private ExitCode run(DataDirectory directory, EarlySockets early) throws IOException {
     NodeTls tls = NodeTls.load(config);
     var metrics =
         new MemberMetrics(config.extensiveMetrics(), config.comparisons(), config.dataDirectory());
     MemberConfig.Peers peers = MemberConfigs.peers(config, tls);
     try (EventLoops loops = EventLoops.startSharing("client-io");
         var port = new PeerPort(peers, config.limits().maxRequestBytes(), loops.shared())) {
-      var front = new ClientPorts(config, loops, metrics, tls.clients());
+      var front = new ClientPorts(config, loops, metrics, tls.clients(), early);
       front.requirePortsFree();
       Bootstrap.Decision decision = decide(directory, new BootstrapPeers(tls, port));
       Member member =

@@ -42,7 +42,11 @@ public final class ConnectionLimit {
   ///
   /// @param spare how many connections they accept beyond the limit
   public ChannelFactory<ServerChannel> listeners(Class<? extends ServerChannel> kind, int spare) {
-    var plain = new ReflectiveChannelFactory<>(kind);
+    return listeners(new ReflectiveChannelFactory<ServerChannel>(kind), spare);
+  }
+
+  /// Like [#listeners(Class, int)], for the listeners of a factory.
+  public ChannelFactory<ServerChannel> listeners(ChannelFactory<ServerChannel> plain, int spare) {
     return () -> {
       ServerChannel listener = plain.newChannel();
       listener.pipeline().addLast(new Acceptor(spare));

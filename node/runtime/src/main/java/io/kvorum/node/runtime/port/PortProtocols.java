@@ -57,6 +57,7 @@ final class PortProtocols {
   private final Http1Connections http1;
   private final OpenExchanges exchanges;
   private final @Nullable ServerTls tls;
+  private final HandshakeSteps handshakes;
   private final boolean plain;
   private final ClientTimeouts timeouts;
   private final int maxMessageBytes;
@@ -73,6 +74,7 @@ final class PortProtocols {
       Http1Connections http1,
       OpenExchanges exchanges,
       @Nullable ServerTls tls,
+      HandshakeSteps handshakes,
       boolean plain,
       ClientTimeouts timeouts,
       int maxMessageBytes,
@@ -84,6 +86,7 @@ final class PortProtocols {
     this.http1 = http1;
     this.exchanges = exchanges;
     this.tls = tls;
+    this.handshakes = handshakes;
     this.plain = plain;
   }
 
@@ -142,9 +145,8 @@ final class PortProtocols {
           ctx.executor()
               .schedule(() -> hangUp(ctx), timeouts.decisionMillis(), TimeUnit.MILLISECONDS);
       if (secure && tls != null) {
-        sslHandler = tls.context().newHandler(ctx.alloc());
+        sslHandler = handshakes.addBefore(ctx, tls.context());
         sslHandler.setHandshakeTimeoutMillis(timeouts.decisionMillis());
-        ctx.pipeline().addBefore(ctx.name(), null, sslHandler);
         ctx.pipeline().addBefore(ctx.name(), null, new WriteSlices());
       }
     }

@@ -13,7 +13,10 @@ import io.kvorum.node.runtime.metrics.GrpcMetrics;
 import io.kvorum.node.runtime.rpc.NoCompression;
 import io.kvorum.node.runtime.rpc.RequestDecoding;
 import io.kvorum.node.runtime.tls.ServerTls;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.ReflectiveChannelFactory;
+import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import java.io.IOException;
@@ -21,6 +24,7 @@ import java.net.UnixDomainSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -37,8 +41,9 @@ public final class Ports {
   /// message.
   private static final int FLOW_WINDOW_BYTES = 1024 * 1024;
 
-  /// The accept backlog. A thousand clients may connect at once.
-  private static final int BACKLOG = 1_024;
+  /// The accept backlog, which Linux lowers to `net.core.somaxconn`. All clients connect at once
+  /// after a restart, and one that finds no room tries again only after a second.
+  static final int BACKLOG = 65_535;
 
   /// How long requests in flight may take when the ports close; streams end at once.
   private static final long HTTP_DRAIN_MILLIS = 1_000;
@@ -56,6 +61,7 @@ public final class Ports {
   private final ConnectionLimit connections;
   private final Http1Connections http1;
   private final OpenExchanges exchanges = new OpenExchanges();
+  private final Executor handshakeThreads = HandshakeSteps.newThreads();
   private final List<Server> servers = new ArrayList<>();
 
   /// The limits for clients.
@@ -97,18 +103,27 @@ public final class Ports {
   }
 
   /// Opens a port.
-  public synchronized void listen(Listener listener, Content content) {
+  public void listen(Listener listener, Content content) {
+    listen(listener, content, new EarlySockets());
+  }
+
+  /// Opens a port, on its early socket if it has one.
+  public synchronized void listen(Listener listener, Content content, EarlySockets early) {
     var protocols =
         new PortProtocols(
             content.pages(),
             http1,
             exchanges,
             listener.secure() ? tls : null,
+            new HandshakeSteps(handshakeThreads),
             listener.plain(),
             timeouts,
             limits.maxMessageBytes(),
             memory);
     EventLoops.Place place = loops.place(listener.address());
+    ServerChannel listening = early.take(listener);
+    ChannelFactory<ServerChannel> sockets =
+        listening == null ? new ReflectiveChannelFactory<>(place.channel()) : () -> listening;
     NettyServerBuilder builder =
         FrameLimits.limit(
                 NettyServerBuilder.forAddress(place.address(), protocols.credentials()),
@@ -116,8 +131,7 @@ public final class Ports {
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .channelFactory(
-                connections.listeners(
-                    place.channel(), content.services().isEmpty() ? SPARE_FOR_PROBES : 0))
+                connections.listeners(sockets, content.services().isEmpty() ? SPARE_FOR_PROBES : 0))
             .directExecutor()
             .addServices(content.services().stream().map(RequestDecoding::of).toList())
             .addStreamTracerFactory(metrics)

@@ -110,6 +110,11 @@ public final class DataDirectory implements AutoCloseable {
     record(StoredIdentity.Stage.FORMED);
   }
 
+  /// Whether the member has joined its cluster in this run or an earlier one.
+  public boolean isFormed() {
+    return stored().filter(id -> id.stage() == StoredIdentity.Stage.FORMED).isPresent();
+  }
+
   private void record(StoredIdentity.Stage stage) {
     StoredIdentity stored =
         stored().orElseThrow(() -> new IllegalStateException("no identity in " + member));

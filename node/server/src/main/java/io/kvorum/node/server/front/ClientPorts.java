@@ -6,6 +6,7 @@ import io.kvorum.node.runtime.config.StartFailure;
 import io.kvorum.node.runtime.config.Url;
 import io.kvorum.node.runtime.http.HttpPages;
 import io.kvorum.node.runtime.port.ClientTimeouts;
+import io.kvorum.node.runtime.port.EarlySockets;
 import io.kvorum.node.runtime.port.EventLoops;
 import io.kvorum.node.runtime.port.Listener;
 import io.kvorum.node.runtime.port.Ports;
@@ -30,11 +31,16 @@ public final class ClientPorts implements ClientFront {
   private final NodeConfig config;
   private final MemberMetrics metrics;
   private final Ports ports;
+  private final EarlySockets early;
 
   /// @param tls null if no listener uses TLS
   public ClientPorts(
-      NodeConfig config, EventLoops loops, MemberMetrics metrics, @Nullable ServerTls tls) {
-    this(config, loops, metrics, tls, ClientTimeouts.USUAL);
+      NodeConfig config,
+      EventLoops loops,
+      MemberMetrics metrics,
+      @Nullable ServerTls tls,
+      EarlySockets early) {
+    this(config, loops, metrics, tls, early, ClientTimeouts.USUAL);
   }
 
   ClientPorts(
@@ -42,7 +48,9 @@ public final class ClientPorts implements ClientFront {
       EventLoops loops,
       MemberMetrics metrics,
       @Nullable ServerTls tls,
+      EarlySockets early,
       ClientTimeouts timeouts) {
+    this.early = early;
     this.config = config;
     this.metrics = metrics;
     this.ports =
@@ -52,6 +60,16 @@ public final class ClientPorts implements ClientFront {
             tls,
             new Ports.Limits(maxMessageBytes(), config.calls(), config.listen().reusePort()),
             timeouts);
+  }
+
+  /// Lets clients connect while the member starts. A port that other processes may share stays
+  /// closed, because those can serve the clients meanwhile.
+  public static void listenEarly(NodeConfig.Listen listen, EarlySockets early) throws IOException {
+    if (!listen.reusePort()) {
+      for (Listener listener : Listener.of(listen.clientUrls())) {
+        early.listen(listener);
+      }
+    }
   }
 
   /// Fails early, before the member joins a cluster, if a client, metrics or peer port is in use.
@@ -67,7 +85,9 @@ public final class ClientPorts implements ClientFront {
             .toList();
     for (Listener listener : listen.reusePort() ? List.<Listener>of() : Listener.of(urls)) {
       try {
-        listener.requireFree();
+        if (!early.has(listener)) {
+          listener.requireFree();
+        }
       } catch (IOException e) {
         throw StartFailure.cannotListen(listener.name(), e);
       }
@@ -138,6 +158,6 @@ public final class ClientPorts implements ClientFront {
   }
 
   private void listen(List<Url> urls, Ports.Content content) {
-    Listener.of(urls).forEach(listener -> ports.listen(listener, content));
+    Listener.of(urls).forEach(listener -> ports.listen(listener, content, early));
   }
 }

@@ -4,6 +4,7 @@ import io.kvorum.node.runtime.config.NodeConfig;
 import io.kvorum.node.runtime.config.NodeConfigReader;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.port.ClientTimeouts;
+import io.kvorum.node.runtime.port.EarlySockets;
 import io.kvorum.node.runtime.port.EventLoops;
 import io.kvorum.node.runtime.tls.NodeTls;
 import io.kvorum.node.server.metrics.MemberMetrics;
@@ -24,6 +25,7 @@ class FrontFixture implements AutoCloseable {
 
   final String address = Loopback.next(PORT, METRICS_PORT, HTTP_PORT);
   final FakeStatus member = new FakeStatus();
+  final EarlySockets early = new EarlySockets();
   private final EventLoops loops = EventLoops.start("trial-io");
   private final ClientPorts front;
 
@@ -55,6 +57,7 @@ class FrontFixture implements AutoCloseable {
             new MemberMetrics(
                 config.extensiveMetrics(), config.comparisons(), config.dataDirectory()),
             NodeTls.load(config).clients(),
+            early,
             timeouts());
     front.requirePortsFree();
     front.openMetrics(member);

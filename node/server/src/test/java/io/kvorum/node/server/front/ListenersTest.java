@@ -1,15 +1,19 @@
 package io.kvorum.node.server.front;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.node.runtime.config.StartFailure;
+import io.kvorum.node.runtime.port.Listener;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Loopback;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
@@ -27,6 +31,25 @@ final class ListenersTest {
   private static final Duration BOUND = Duration.ofMinutes(2);
 
   @TempDir Path folder;
+
+  @Test
+  void clientThatConnectsWhileTheMemberStarts_isServed() throws IOException {
+    try (var client = new Socket();
+        var _ =
+            new FrontFixture("http") {
+              @Override
+              void prepare(String address) throws IOException {
+                var port = new InetSocketAddress(address, PORT);
+                early.listen(new Listener("clients", port, true, false));
+                client.connect(port);
+                client.getOutputStream().write("GET /version HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
+              }
+            }) {
+      client.setSoTimeout(Math.toIntExact(BOUND.toMillis()));
+      assertThat(new String(client.getInputStream().readAllBytes(), US_ASCII))
+          .contains("etcdserver");
+    }
+  }
 
   @Test
   void plaintextAndTls_shareAPort_andUrlsGivenTwiceCountOnce() throws Exception {
