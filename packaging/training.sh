@@ -56,7 +56,7 @@ train() {
   trap - EXIT INT
 }
 
-# Starts member $1 (1 or 2) with the remaining arguments as extra JVM flags.
+# Starts member $1 (1 or 2) with the remaining arguments as extra JVM flags. Its clients must show its own certificate.
 trainee() {
   local number=$1
   shift
@@ -64,6 +64,7 @@ trainee() {
     cd "$folder"
     run "$programs" node "$@" -- \
       --name "train$number" --data-dir "$folder/data$number" --auto-tls --peer-auto-tls --enable-v2 \
+      --client-cert-auth --trusted-ca-file "$folder/data$number/fixtures/client/cert.pem" \
       --initial-cluster "train1=https://$net.1:2380,train2=https://$net.2:2380" \
       --listen-peer-urls "https://$net.$number:2380" --initial-advertise-peer-urls "https://$net.$number:2380" \
       --listen-client-urls "https://$net.$number:2379,http://$net.$number:2379" --advertise-client-urls "https://$net.$number:2379"
@@ -82,7 +83,8 @@ rehearse() {
   lead 2
   load 1 mixed --read-ratio 0.5 --total 100
   lead 1
-  load 1 watch --watchers 10 --streams 2 --clients 1 --total 50
+  # Enough new connections that C1 compiles their set-up. After a restart, all clients come back at once.
+  keys=10 load 1 watch --watchers 40 --streams 40 --conns 20 --clients 1 --total 50
   for page in metrics version livez readyz v2/keys; do
     ask 1 "$page"
   done
@@ -119,6 +121,7 @@ teach_client() {
   cd "$folder"
   run "$programs" ctl -XX:AOTCacheOutput="$folder/ctl.aot" -- \
     --endpoints "https://$net.1:2379" --insecure-transport=false --insecure-skip-tls-verify \
+    --cert data1/fixtures/client/cert.pem --key data1/fixtures/client/key.pem \
     --dial-timeout 60s --command-timeout 60s put key value
 }
 
@@ -137,12 +140,12 @@ lead() {
     && ask $((3 - $1)) v3/maintenance/transfer-leadership "{\"targetID\":${BASH_REMATCH[1]}}"
 }
 
-# Runs one load generator against member $1.
+# Runs one load generator against member $1, on as many keys as the variable `keys` says.
 load() {
-  local member=$1 kind=$2
+  local member=$1 kind=$2 pair=$folder/data$1/fixtures/client
   shift 2
-  (run "$tools" bench -XX:TieredStopAtLevel=1 -- "$kind" \
-    --key-space-size 10000 --val-size 256 --endpoints "https://$net.$member:2379" --insecure-skip-tls-verify "$@")
+  (run "$tools" bench -XX:TieredStopAtLevel=1 -- "$kind" --cert "$pair/cert.pem" --key "$pair/key.pem" \
+    --key-space-size "${keys:-10000}" --val-size 256 --endpoints "https://$net.$member:2379" --insecure-skip-tls-verify "$@")
 }
 
 # Creates the caches of the operator, localkube and the kubectl plugin in the folder $1, by running `up`. Call it after `train`.
