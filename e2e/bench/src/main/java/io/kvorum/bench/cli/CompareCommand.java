@@ -39,7 +39,8 @@ import picocli.CommandLine.Option;
       "Cases: put, range (linearizable and serializable, at rest and right after "
           + "puts), txn, mixed, lease, watch, loaded (one large member: load, memory, "
           + "paging, snapshot, restarts), catch-up (adding a fourth member), failover, "
-          + "start, and memory (minutes of puts).",
+          + "start, return (many clients reconnect after a restart), and memory (minutes of "
+          + "puts).",
       "",
       "  bench compare --systems etcd,etcd    self-check: ratios should be near 1",
       "  bench compare --members 1 --cases put --clients 100 --rounds 5"
@@ -91,6 +92,12 @@ public final class CompareCommand implements Callable<Integer> {
   int watchers = 1000;
 
   @Option(
+      names = "--returning-clients",
+      paramLabel = "N",
+      description = "Number of clients for the 'return' case.")
+  int returningClients = 2000;
+
+  @Option(
       names = "--clients",
       split = ",",
       paramLabel = "N",
@@ -135,7 +142,10 @@ public final class CompareCommand implements Callable<Integer> {
       description = "Idle time between the puts and the reads that are measured at rest.")
   double pauseSeconds = 2;
 
-  @Option(names = "--trials", paramLabel = "N", description = "Starts and failovers per round.")
+  @Option(
+      names = "--trials",
+      paramLabel = "N",
+      description = "Starts, failovers and returns per round.")
   int trials = 3;
 
   @Option(
@@ -168,6 +178,7 @@ public final class CompareCommand implements Callable<Integer> {
     checkPositive("--rounds", List.of(rounds));
     checkPositive("--within", List.of(withinMinutes));
     checkPositive("--watchers", List.of(watchers));
+    checkPositive("--returning-clients", List.of(returningClients));
     checkPositive("--trials", List.of(trials));
     checkPositive("--clients-per-conn", List.of(clientsPerConnection));
     if (durationSeconds <= 0 || warmUpSeconds <= 0 || memoryMinutes <= 0) {
@@ -202,6 +213,7 @@ public final class CompareCommand implements Callable<Integer> {
             keySpaceSize,
             full ? List.of(loadedKeys, FULL_KEYS) : List.of(loadedKeys),
             watchers,
+            returningClients,
             quotaBytes,
             dataFolder(folder));
     ComparisonResults results = new ComparisonRun(settings).run();

@@ -15,7 +15,7 @@ import java.util.Set;
 /// @param within the time budget for rounds after the first
 /// @param settle how long puts and reads run on every fresh cluster before its first case
 /// @param pause the delay between puts and reads at rest, because etcd commits in the background
-/// @param trials the number of starts and failovers per round
+/// @param trials the number of starts, failovers and returns per round
 /// @param memory the length of the memory case
 /// @param loadedKeys the key counts of the large stores
 public record ComparisonConfig(
@@ -37,6 +37,7 @@ public record ComparisonConfig(
     long keySpace,
     List<Long> loadedKeys,
     int watchers,
+    int returningClients,
     long quotaBytes,
     Path folder) {
 
@@ -52,6 +53,7 @@ public record ComparisonConfig(
     CATCH_UP,
     FAILOVER,
     START,
+    RETURN,
     MEMORY;
 
     /// The default: all except the long-running memory case.

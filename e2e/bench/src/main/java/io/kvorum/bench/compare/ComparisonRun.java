@@ -102,6 +102,9 @@ public final class ComparisonRun {
     if (settings.has(ComparisonConfig.Kind.FAILOVER)) {
       scenarios.add(new FailoverScenario());
     }
+    if (settings.has(ComparisonConfig.Kind.RETURN)) {
+      scenarios.add(new ReturnScenario());
+    }
     if (settings.has(ComparisonConfig.Kind.MEMORY)) {
       settings.members().forEach(members -> scenarios.add(new MemoryScenario(members)));
     }
@@ -117,6 +120,9 @@ public final class ComparisonRun {
         new BenchCluster(first, WARM_UP_MEMBERS, settings.folder(), settings.quotaBytes())) {
       RequestScenario.fill(cluster, settings, settings.keySpace());
       RequestScenario.settle(cluster, settings);
+      if (settings.has(ComparisonConfig.Kind.RETURN)) {
+        var _ = ReturnScenario.measure(cluster, settings);
+      }
     }
   }
 

@@ -37,6 +37,7 @@ record PerformanceTarget(double bound, boolean atLeast, boolean absolute) {
           LargeStoreScenario.RESTART_AFTER_KILL, 0.3,
           LargeStoreScenario.SNAPSHOT, 0.7,
           CatchUpScenario.NAME, 0.6,
+          ReturnScenario.NAME, 0.9,
           FailoverScenario.NAME, 0.7);
 
   static Optional<PerformanceTarget> of(BenchCase what, BenchMetric figure) {

@@ -72,7 +72,7 @@ record StartScenario(int members) implements BenchScenario {
     return rates;
   }
 
-  private static double median(List<Double> values) {
+  static double median(List<Double> values) {
     return values.stream().sorted().toList().get(values.size() / 2);
   }
 }

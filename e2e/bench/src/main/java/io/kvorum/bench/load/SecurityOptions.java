@@ -10,8 +10,11 @@ import io.grpc.stub.MetadataUtils;
 import io.kvorum.node.net.tls.PemFile;
 import io.kvorum.node.proto.etcd.AuthGrpc;
 import io.kvorum.node.proto.etcd.AuthenticateRequest;
+import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.OpenSslSessionContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -56,12 +59,17 @@ public final class SecurityOptions {
 
   private @Nullable SslContext context;
 
-  /// TLS with a client certificate, and no user.
+  /// The JDK's TLS takes every kind of key that a user may have.
+  private SslProvider provider = SslProvider.JDK;
+
+  /// TLS with a client certificate, and no user. It uses BoringSSL where that loads, to leave the
+  /// CPU to the servers.
   public static SecurityOptions ofFiles(Path trusted, Path certificate, Path key) {
     var options = new SecurityOptions();
     options.trusted = trusted.toString();
     options.certificate = certificate.toString();
     options.key = key.toString();
+    options.provider = OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK;
     return options;
   }
 
@@ -88,7 +96,7 @@ public final class SecurityOptions {
 
   private SslContext newContext() {
     try {
-      SslContextBuilder tls = GrpcSslContexts.forClient();
+      SslContextBuilder tls = GrpcSslContexts.configure(SslContextBuilder.forClient(), provider);
       if (trusted != null) {
         tls.trustManager(certificates("--cacert", trusted));
       }
@@ -102,7 +110,12 @@ public final class SecurityOptions {
       } else if (certificate != null || key != null) {
         throw new IllegalArgumentException("--cert and --key must be set together");
       }
-      return tls.build();
+      SslContext built = tls.build();
+      if (built.sessionContext() instanceof OpenSslSessionContext sessions) {
+        // etcd's clients resume no sessions, and separate clients could not share one.
+        sessions.setSessionCacheEnabled(false);
+      }
+      return built;
     } catch (SSLException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
     }

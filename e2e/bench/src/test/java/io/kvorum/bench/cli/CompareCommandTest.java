@@ -35,6 +35,7 @@ class CompareCommandTest {
           "--loaded-keys=2000",
           "--watchers=10",
           "--clients=5",
+          "--returning-clients=5",
           "--write-out=json");
 
   /// Kvorum takes part in every kind in longer runs.
@@ -109,11 +110,13 @@ class CompareCommandTest {
 
   @Test
   void kvorumIsComparedWithEtcdOverTls() throws Exception {
-    JsonNode results = compare("--members=1", "--cases=put", "--tls");
+    JsonNode results = compare("--members=1", "--cases=put,return", "--tls");
 
     JsonNode put = results.get("cases").get(0).get("figures").get("req/s");
     assertThat(put.get("kvorum").get("ratio").asDouble()).isPositive();
     assertThat(put.get("etcd").get("rounds")).hasSize(1);
+    assertThat(names(results)).containsExactly("put c5", "all clients served after kill -9");
+    assertThat(results.at("/cases/1/figures/seconds/kvorum/ratio").asDouble()).isPositive();
     assertThat(results.at("/systems/0/version").asText()).startsWith("etcd 3.");
     assertThat(results.at("/systems/1/version").asText()).startsWith("Kvorum ");
   }
