@@ -5,12 +5,18 @@ import static io.kvorum.node.server.Calls.delete;
 import static io.kvorum.node.server.Calls.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.proto.etcd.CompactionRequest;
+import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.PutRequest;
+import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.RequestOp;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.WatchCancelRequest;
@@ -52,7 +58,15 @@ class WatchTest {
   /// A client's stream: what it sends, and what has come.
   private final class Stream implements StreamObserver<WatchResponse> {
     final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
-    final StreamObserver<WatchRequest> requests = node.watch().watch(this);
+    final StreamObserver<WatchRequest> requests;
+
+    Stream() {
+      this(node.watch());
+    }
+
+    Stream(WatchGrpc.WatchStub stub) {
+      requests = stub.watch(this);
+    }
 
     @Override
     public void onNext(WatchResponse response) {
@@ -114,6 +128,43 @@ class WatchTest {
       assertThat(end).isNotNull();
       assertThat(end.getCode() + " " + end.getDescription())
           .isEqualTo("UNAVAILABLE etcdserver: server stopped");
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  @Test
+  void eventsFlow_whileALargeReadOnTheSameConnectionIsBlocked() throws Exception {
+    put(node, "large/1", "x".repeat(1 << 20));
+    put(node, "large/2", "x".repeat(1 << 20));
+    ManagedChannel channel =
+        NettyChannelBuilder.forTarget(node.endpoint())
+            .usePlaintext()
+            .flowControlWindow(64 << 10)
+            .build();
+    try {
+      var begun = new CountDownLatch(1);
+      var read = channel.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
+      // The client never asks for the response, so the member can send only one window of it.
+      read.start(
+          new ClientCall.Listener<RangeResponse>() {
+            @Override
+            public void onHeaders(Metadata headers) {
+              begun.countDown();
+            }
+          },
+          new Metadata());
+      read.sendMessage(
+          RangeRequest.newBuilder().setKey(bytes("large/")).setRangeEnd(bytes("large0")).build());
+      read.halfClose();
+      assertThat(begun.await(2, TimeUnit.MINUTES)).isTrue();
+
+      var stream = new Stream(WatchGrpc.newStub(channel));
+      stream.create(key("small"));
+      assertThat(stream.next().getCreated()).isTrue();
+      put(node, "small", "v");
+
+      assertThat(text(stream.next())).isEqualTo("rev=4 PUT small@4");
     } finally {
       channel.shutdownNow();
     }

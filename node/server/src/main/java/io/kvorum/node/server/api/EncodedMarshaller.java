@@ -45,20 +45,22 @@ public final class EncodedMarshaller<R extends EncodedResponse>
   /// The bytes of a response. gRPC drains a stream that is [Drainable], and never reads it.
   private static final class Source extends InputStream implements Drainable, KnownLength {
     private final EncodedResponse response;
+    private final int size;
 
     Source(EncodedResponse response) {
       this.response = response;
+      this.size = response.size();
     }
 
     @Override
     public int available() {
-      return response.size();
+      return size;
     }
 
     @Override
     public int drainTo(OutputStream out) throws IOException {
       response.writeTo(out);
-      return response.size();
+      return size;
     }
 
     @Override

@@ -3,7 +3,6 @@ package io.kvorum.node.server.api;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.Event;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.RangeResult;
 import io.kvorum.node.proto.etcd.DeleteRangeResponse;
@@ -32,21 +31,6 @@ public final class ResponseWriter {
         .setValue(bytes(kv.value()))
         .setLease(kv.lease())
         .build();
-  }
-
-  public static io.kvorum.node.proto.mvcc.Event event(Event event, boolean previousWanted) {
-    var written =
-        io.kvorum.node.proto.mvcc.Event.newBuilder()
-            .setType(
-                switch (event.kind()) {
-                  case PUT -> io.kvorum.node.proto.mvcc.Event.EventType.PUT;
-                  case DELETE -> io.kvorum.node.proto.mvcc.Event.EventType.DELETE;
-                })
-            .setKv(keyValue(event.current()));
-    if (previousWanted && event.previous() != null) {
-      written.setPrevKv(keyValue(event.previous()));
-    }
-    return written.build();
   }
 
   static RangeResponse range(ResponseHeader header, RangeResult result) {

@@ -155,6 +155,11 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   }
 
   @Override
+  public long compactRevision() {
+    return parts.views().compactRevision();
+  }
+
+  @Override
   public long bytesInUse() {
     return parts.views().bytesInUse();
   }

@@ -42,6 +42,10 @@ public final class LatestView {
     return revision;
   }
 
+  public long compactRevision() {
+    return current.compactRevision();
+  }
+
   /// The users and roles of the newest view. They can be read without retaining it.
   public Accounts accounts() {
     return current.accounts();

@@ -1,52 +1,48 @@
 package io.kvorum.node.server.watch;
 
 import io.kvorum.node.core.invariant.Invariant;
-import io.kvorum.node.core.kv.model.Bytes;
-import io.kvorum.node.core.kv.model.Event;
 import io.kvorum.node.core.kv.model.EventQuery;
 import io.kvorum.node.core.kv.model.KeyFilter;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.read.ReadView;
-import io.kvorum.node.server.watch.EventWriter.Written;
 import io.kvorum.node.server.watch.Watcher.Place;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /// Brings watchers that are behind up to date, by reading history from the store.
 ///
-/// One read runs at a time, off the hub's thread, and fetches one page for many watchers. Batches
-/// that are applied meanwhile are kept in [RecentEvents]. A watcher whose page reaches the state at
-/// the read gets the rest from there and is synced. A revision that is too wide for a page is read
-/// in parts and goes through [WideDelivery].
+/// One read runs at a time, off the hub's thread, and fetches one page for many watchers. Reads
+/// alternate between the oldest and the newest position, so a short catch-up does not wait for the
+/// end of a long one. Batches that are applied during a read are kept for [Rejoin]. A revision that
+/// is too wide for a page is read in parts and goes through [WideDelivery].
 final class CatchUp {
 
   /// The most watchers that share one read.
   private static final int MAX_WATCHERS_PER_READ = 512;
 
   private final Watchers watchers;
-  private final WatchResponses responses;
   private final WideDelivery wideDelivery;
   private final WatchSource source;
   private final Executor readers;
   private final Executor hub;
   private final Consumer<Throwable> onFailure;
-  private final RecentEvents recent;
   private boolean reading;
+
+  /// The hub's revision when the last read began.
+  private long beganAt;
+
+  /// Whether the next read of whole revisions is for the watchers that are least behind.
+  private boolean newestNext;
 
   /// Whether the last read was for a wide revision. The two kinds of read take turns.
   private boolean wasWide;
 
   /// The result of one read.
-  ///
-  /// @param revision the revision of the view that was read
   private record Page(
-      List<Watcher> watchers,
-      WatcherIndex wanted,
-      long revision,
-      long compactRevision,
-      Outcome outcome) {}
+      List<Watcher> watchers, WatcherIndex wanted, long compactRevision, Outcome outcome) {}
 
   /// The part of history to read.
   private record Range(long from, int fromSub, long to, boolean previousWanted, boolean inParts) {
@@ -65,36 +61,22 @@ final class CatchUp {
 
   CatchUp(
       Watchers watchers,
-      WatchResponses responses,
       WideDelivery wideDelivery,
       WatchSource source,
       Executor readers,
       Executor hub,
       Consumer<Throwable> onFailure) {
     this.watchers = watchers;
-    this.responses = responses;
     this.wideDelivery = wideDelivery;
     this.source = source;
     this.readers = readers;
     this.hub = hub;
     this.onFailure = onFailure;
-    this.recent = new RecentEvents(watchers.revision());
   }
 
-  /// Keeps a batch while a read is running.
-  void remember(RecentEvents.Batch batch) {
-    if (reading) {
-      recent.add(batch);
-    }
-  }
-
-  /// Drops the kept batches and starts again at the hub's revision.
-  void forgetRecent() {
-    recent.restart(watchers.revision());
-  }
-
-  int eventsHeld() {
-    return recent.size();
+  /// The first revision that the running read may miss, or `Long.MAX_VALUE` if none is running.
+  long missesFrom() {
+    return reading ? beganAt + 1 : Long.MAX_VALUE;
   }
 
   /// Starts a read for watchers that are behind, unless one is running.
@@ -109,12 +91,26 @@ final class CatchUp {
   }
 
   private boolean maybeReadBehind() {
+    boolean newest = newestNext;
+    newestNext = !newest;
+    return (newest && maybeReadBehind(newestPosition())) || maybeReadBehind(0);
+  }
+
+  private long newestPosition() {
+    return watchers.behind.stream().mapToLong(Watcher::next).max().orElse(0);
+  }
+
+  /// Starts a read for watchers that have reached a revision.
+  private boolean maybeReadBehind(long reached) {
     var chosen = new ArrayList<Watcher>();
     long from = Long.MAX_VALUE;
     boolean previousWanted = false;
     for (Watcher watcher : List.copyOf(watchers.behind)) {
       if (chosen.size() == MAX_WATCHERS_PER_READ) {
         break;
+      }
+      if (watcher.next() < reached) {
+        continue;
       }
       if (!watcher.stream().hasRoomForEvents()) {
         watchers.stall(watcher);
@@ -169,17 +165,15 @@ final class CatchUp {
   private void read(List<Watcher> chosen, Range range) {
     chosen.forEach(watcher -> watchers.move(watcher, Place.READING));
     reading = true;
-    forgetRecent();
-    var wanted = new WatcherIndex();
-    chosen.forEach(wanted::add);
-    KeyFilter filter = chosen.size() == 1 ? chosen.getFirst().range() : key -> wants(wanted, key);
+    beganAt = watchers.revision();
+    WatcherIndex wanted = WatcherIndex.of(chosen);
+    KeyFilter filter = chosen.size() == 1 ? chosen.getFirst().range() : wanted::isWatched;
     readers.execute(() -> {
       try (ReadView view = source.retainView()) {
         var page =
             new Page(
                 chosen,
                 wanted,
-                view.revision(),
                 view.compactRevision(),
                 view.events(range.query(filter, view.revision())));
         hub.execute(() -> take(page));
@@ -190,31 +184,10 @@ final class CatchUp {
     });
   }
 
-  private static boolean wants(WatcherIndex wanted, Bytes key) {
-    boolean[] found = {false};
-    wanted.forEachOf(key, _ -> found[0] = true);
-    return found[0];
-  }
-
   private void take(Page page) {
     reading = false;
-    distributeRead(page);
-    forgetRecent();
-  }
-
-  private void distributeRead(Page page) {
     switch (page.outcome()) {
-      case Outcome.EventPage events -> {
-        addToBatch(page, events.events());
-        for (Watcher watcher : page.watchers()) {
-          WideRevision at = watcher.wide();
-          if (at == null) {
-            takeShare(watcher, page, events.nextRevision());
-          } else {
-            wideDelivery.takePart(watcher, at, page.compactRevision(), events);
-          }
-        }
-      }
+      case Outcome.EventPage events -> distribute(page, events);
       case Outcome.RevisionTooWide(long tooWide) -> {
         for (Watcher watcher : page.watchers()) {
           if (watcher.place() == Place.READING) {
@@ -237,48 +210,21 @@ final class CatchUp {
     }
   }
 
-  private static void addToBatch(Page page, List<Event> events) {
-    for (Event event : events) {
-      var written = new Written(event);
-      page.wanted().forEachOf(event.current().key(), watcher -> watcher.addToBatch(written));
-    }
-  }
-
-  private void takeShare(Watcher watcher, Page page, long nextRevision) {
-    List<Written> events = watcher.takeBatch();
-    if (watcher.place() != Place.READING
-        || watchers.maybeCancelCompacted(watcher, page.compactRevision())) {
-      return;
-    }
-    if (!events.isEmpty() && !responses.maybeSend(watcher, events, watchers.revision())) {
-      watchers.stall(watcher);
-      return;
-    }
-    watcher.advanceTo(nextRevision);
-    boolean current = watcher.next() > page.revision();
-    watchers.move(watcher, current && maybeJoin(watcher) ? Place.SYNCED : Place.BEHIND);
-  }
-
-  /// Sends the events that were applied during the read. False if the watcher must read again,
-  /// because they are no longer held or its stream is full.
-  private boolean maybeJoin(Watcher watcher) {
-    if (watcher.next() <= watchers.revision()) {
-      if (!recent.reachesBackTo(watcher.next())) {
-        return false;
+  private void distribute(Page page, Outcome.EventPage events) {
+    Map<Watcher, List<SharedEvent>> shares =
+        page.wanted().sharesOf(SharedEvent.allOf(events.events()));
+    for (Watcher watcher : page.watchers()) {
+      if (watcher.place() != Place.READING
+          || watchers.maybeCancelCompacted(watcher, page.compactRevision())) {
+        continue;
       }
-      recent.forEachFrom(
-          watcher.next(),
-          event -> {
-            if (watcher.range().wants(event.current().key())) {
-              watcher.addToBatch(new Written(event));
-            }
-          });
-      List<Written> events = watcher.takeBatch();
-      if (!events.isEmpty() && !responses.maybeSend(watcher, events, watchers.revision())) {
-        return false;
+      List<SharedEvent> share = shares.getOrDefault(watcher, List.of());
+      WideRevision at = watcher.wide();
+      if (at == null) {
+        watchers.sendShare(watcher, share, events.nextRevision());
+      } else {
+        wideDelivery.takePart(watcher, at, share, events);
       }
-      watcher.advanceTo(watchers.revision() + 1);
     }
-    return true;
   }
 }

@@ -1,16 +1,22 @@
 package io.kvorum.node.server.watch;
 
+import io.kvorum.node.server.watch.WatchStream.Parcel;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/// Writes the responses for the streams of one event loop, in order, a megabyte at a time. An event
-/// is shared until it is written, and then copied for each stream. Writing everything at once could
-/// exhaust the memory with one large value for many watchers.
+/// Writes the responses for the streams of one event loop, a megabyte at a time. An event is shared
+/// until it is written, and then copied for each stream. Writing everything at once could exhaust
+/// the memory with one large value for many watchers.
+///
+/// Each stream's responses stay in order. The first half of a turn belongs to streams with live
+/// events, so these do not wait until other streams have got their history.
 final class Delivery {
 
   private static final long TURN_BYTES = 1 << 20;
@@ -23,7 +29,13 @@ final class Delivery {
   private final Consumer<WatchStream> ready;
 
   /// Confined to the event loop. Invariant: if it is not empty, a turn is scheduled.
-  private final ArrayDeque<WatchStream.Parcel> waiting = new ArrayDeque<>();
+  private final Map<WatchStream, ArrayDeque<Parcel>> waiting = new HashMap<>();
+
+  /// The queues of `waiting` whose first parcel has no history.
+  private final ArrayDeque<ArrayDeque<Parcel>> live = new ArrayDeque<>();
+
+  /// The other queues of `waiting`.
+  private final ArrayDeque<ArrayDeque<Parcel>> history = new ArrayDeque<>();
 
   /// @param ready called when a stream with stalled watchers has room again
   Delivery(EventExecutor home, Consumer<WatchStream> ready, BooleanSupplier congested) {
@@ -32,30 +44,58 @@ final class Delivery {
     this.ready = ready;
   }
 
-  void send(List<WatchStream.Parcel> parcels) {
+  void send(List<Parcel> parcels) {
     home.execute(() -> {
       boolean idle = waiting.isEmpty();
-      waiting.addAll(parcels);
+      parcels.forEach(this::add);
       if (idle) {
         takeTurn();
       }
     });
   }
 
+  private void add(Parcel parcel) {
+    var queue = waiting.computeIfAbsent(parcel.stream(), _ -> new ArrayDeque<>(1));
+    queue.add(parcel);
+    if (queue.size() == 1) {
+      lineUp(queue);
+    }
+  }
+
+  private void lineUp(ArrayDeque<Parcel> queue) {
+    (queue.getFirst().hasHistory() ? history : live).add(queue);
+  }
+
   private void takeTurn() {
     try {
-      for (long bytes = 0; bytes < TURN_BYTES && !waiting.isEmpty(); ) {
-        WatchStream.Parcel parcel = waiting.remove();
-        bytes += parcel.stream().isClosed() ? 0 : parcel.bytes();
-        if (parcel.write()) {
-          ready.accept(parcel.stream());
-        }
-      }
+      long bytes = writeFrom(live, TURN_BYTES / 2);
+      // At least one parcel of history is written, however large the live ones were.
+      bytes += writeFrom(history, Math.max(1, TURN_BYTES - bytes));
+      var _ = writeFrom(live, TURN_BYTES - bytes);
     } finally {
       if (!waiting.isEmpty()) {
         goOnLater();
       }
     }
+  }
+
+  /// Writes one parcel of each stream in turn, until a limit is reached. Returns the bytes written.
+  private long writeFrom(ArrayDeque<ArrayDeque<Parcel>> line, long limitBytes) {
+    long bytes = 0;
+    while (bytes < limitBytes && !line.isEmpty()) {
+      ArrayDeque<Parcel> queue = line.remove();
+      Parcel parcel = queue.remove();
+      if (queue.isEmpty()) {
+        waiting.remove(parcel.stream());
+      } else {
+        lineUp(queue);
+      }
+      bytes += parcel.stream().isClosed() ? 0 : parcel.bytes();
+      if (parcel.write()) {
+        ready.accept(parcel.stream());
+      }
+    }
+    return bytes;
   }
 
   private void goOnLater() {

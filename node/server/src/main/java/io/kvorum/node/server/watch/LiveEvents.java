@@ -1,9 +1,9 @@
 package io.kvorum.node.server.watch;
 
 import io.kvorum.node.core.kv.model.Event;
-import io.kvorum.node.server.watch.EventWriter.Written;
 import io.kvorum.node.server.watch.Watcher.Place;
 import java.util.ArrayList;
+import java.util.List;
 
 /// Sends the events of each applied batch to the synced watchers. A watcher whose stream is full
 /// stalls at the first event that it missed.
@@ -11,40 +11,32 @@ final class LiveEvents {
 
   private final Watchers watchers;
   private final WatchResponses responses;
-  private final CatchUp catchUp;
   private final ProgressNotifier progress;
 
-  LiveEvents(
-      Watchers watchers, WatchResponses responses, CatchUp catchUp, ProgressNotifier progress) {
+  LiveEvents(Watchers watchers, WatchResponses responses, ProgressNotifier progress) {
     this.watchers = watchers;
     this.responses = responses;
-    this.catchUp = catchUp;
     this.progress = progress;
   }
 
-  void distribute(RecentEvents.Batch batch) {
-    if (batch.revision() <= watchers.revision()) {
-      return;
+  /// Sends the events of a batch that ends at a revision. Returns whether a watcher has stalled.
+  boolean distribute(List<Event> events, long revision) {
+    if (revision <= watchers.revision()) {
+      return false;
     }
-    catchUp.remember(batch);
-    watchers.advanceTo(batch.revision());
-    var touched = new ArrayList<Watcher>();
-    for (Event event : batch.events()) {
-      var written = new Written(event);
-      watchers.synced.forEachOf(
-          event.current().key(),
-          watcher -> {
-            if (watcher.addToBatch(written)) {
-              touched.add(watcher);
-            }
-          });
-    }
-    for (Watcher watcher : touched) {
-      if (!responses.maybeSend(watcher, watcher.takeBatch(), watchers.revision())) {
-        watchers.stall(watcher);
-      }
-    }
+    List<SharedEvent> shared = SharedEvent.allOf(events);
+    watchers.advanceBy(shared, revision);
+    var full = new ArrayList<Watcher>();
+    watchers.synced.forEachShare(
+        shared,
+        (watcher, share) -> {
+          if (!responses.maybeSend(watcher, share, revision)) {
+            full.add(watcher);
+          }
+        });
+    full.forEach(watchers::stall);
     progress.answer();
+    return !full.isEmpty();
   }
 
   /// Skips to a revision whose events the hub did not get: after a snapshot, or because they did
@@ -63,7 +55,6 @@ final class LiveEvents {
         }
       }
     }
-    watchers.advanceTo(to);
-    catchUp.forgetRecent();
+    watchers.skipTo(to);
   }
 }

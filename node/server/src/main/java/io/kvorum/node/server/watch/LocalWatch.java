@@ -11,13 +11,13 @@ import java.util.concurrent.LinkedBlockingQueue;
 /// A watch for a thread inside this member, which blocks for the responses that a client would get.
 ///
 /// It has the same backpressure as a client: after a few unread responses the watcher stalls, and
-/// catches up from the store later.
+/// catches up later.
 public final class LocalWatch implements AutoCloseable {
   private static final int MAX_READY = 16;
 
   private final WatchHub hub;
   private final WatchStream stream;
-  private final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
+  private final BlockingQueue<WatchMessage> responses = new LinkedBlockingQueue<>();
 
   /// Watches from a revision on, for as long as the owner may read the keys.
   public LocalWatch(WatchHub hub, ClientIdentity owner, KeyRange range, long startRevision) {
@@ -30,7 +30,7 @@ public final class LocalWatch implements AutoCloseable {
 
   private final class Client implements WatchStream.Client {
     @Override
-    public void send(WatchResponse response) {
+    public void send(WatchMessage response) {
       responses.add(response);
     }
 
@@ -42,7 +42,7 @@ public final class LocalWatch implements AutoCloseable {
 
   /// Blocks for the next response. The first confirms the creation, and a cancellation is the last.
   public WatchResponse take() throws InterruptedException {
-    WatchResponse response = responses.take();
+    WatchResponse response = responses.take().decode();
     if (response.getCancelReason().equals(CancelReason.NO_MEMORY)) {
       throw ApiError.TOO_MANY_REQUESTS.exception();
     }

@@ -1,48 +1,70 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.core.kv.model.Event;
+import io.kvorum.node.core.kv.model.EventQuery;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 
-/// The events of the batches applied since the current read of history began. They are held only
-/// during a read: a permanent ring buffer would outlive the young generation and fill the old one
-/// with garbage.
+/// The events of the latest batches, for watchers that are only a little behind. They are held only
+/// while a watcher may need them: a permanent ring buffer would outlive the young generation and
+/// fill the old one with garbage.
 final class RecentEvents {
-  /// Enough for several reads under a full load of small writes. Beyond it, the store is read
-  /// again.
+  /// Enough for several reads under a full load of small writes. Beyond it, the store is read.
   private static final int MAX_EVENTS = 16_384;
 
   private static final long MAX_BYTES = 16 << 20;
+
+  /// The memory of a batch apart from its events.
+  static final long BATCH_BYTES = 256;
 
   private final ArrayDeque<Batch> batches = new ArrayDeque<>();
   private int events;
   private long bytes;
 
-  /// The revision before the first event held. Invariant: every event above it, up to the last
-  /// batch's revision, is held.
+  /// The revision before the first event held. Invariant: every event above it, up to the hub's
+  /// revision, is held.
   private long floor;
 
   /// The events of one applied batch.
   ///
   /// @param revision the revision after the batch
-  /// @param bytes the approximate size of the events
-  record Batch(List<Event> events, long revision, long bytes) {}
+  private record Batch(List<SharedEvent> events, long revision, long bytes) {}
+
+  /// The events of some consecutive batches.
+  ///
+  /// @param nextRevision the first revision after them
+  record Page(List<SharedEvent> events, long nextRevision) {}
 
   RecentEvents(long revision) {
     this.floor = revision;
   }
 
-  void add(Batch batch) {
-    batches.addLast(batch);
-    events += batch.events().size();
-    bytes += batch.bytes();
-    while (events > MAX_EVENTS || bytes > MAX_BYTES) {
-      Batch oldest = batches.removeFirst();
-      events -= oldest.events().size();
-      bytes -= oldest.bytes();
-      floor = oldest.revision();
+  /// Adds the events of a batch that ends at a revision.
+  void add(List<SharedEvent> added, long revision) {
+    long addedBytes = BATCH_BYTES;
+    for (SharedEvent event : added) {
+      addedBytes += event.heldBytes();
     }
+    batches.addLast(new Batch(added, revision, addedBytes));
+    events += added.size();
+    bytes += addedBytes;
+    while (events > MAX_EVENTS || bytes > MAX_BYTES) {
+      dropOldest();
+    }
+  }
+
+  /// Drops the batches that end before a revision.
+  void dropBefore(long revision) {
+    while (!batches.isEmpty() && batches.getFirst().revision() < revision) {
+      dropOldest();
+    }
+  }
+
+  private void dropOldest() {
+    Batch oldest = batches.removeFirst();
+    events -= oldest.events().size();
+    bytes -= oldest.bytes();
+    floor = oldest.revision();
   }
 
   /// Forgets everything up to a revision that the state jumped to.
@@ -62,15 +84,22 @@ final class RecentEvents {
     return revision > floor;
   }
 
-  void forEachFrom(long revision, Consumer<Event> found) {
+  /// Returns about as many events as a page of the store, from the batch that holds a revision.
+  Page pageFrom(long revision) {
+    EventQuery.Bounds bounds = EventQuery.Bounds.DEFAULT;
+    var found = new ArrayList<SharedEvent>();
+    long foundBytes = 0;
+    long next = revision;
     for (Batch batch : batches) {
+      if (found.size() >= bounds.maxEvents() || foundBytes >= bounds.maxBytes()) {
+        break;
+      }
       if (batch.revision() >= revision) {
-        for (Event event : batch.events()) {
-          if (event.revision() >= revision) {
-            found.accept(event);
-          }
-        }
+        found.addAll(batch.events());
+        foundBytes += batch.bytes();
+        next = batch.revision() + 1;
       }
     }
+    return new Page(found, next);
   }
 }

@@ -12,18 +12,21 @@ import io.kvorum.node.server.status.MemberCounters;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The entry point of watches. It owns one thread and its mailbox, so the apply stage only enqueues
-/// each batch, however many or slow the watchers are.
+/// The entry point of watches. It owns one thread and its mailbox, so the apply stage never waits,
+/// however many or slow the watchers are. If the hub is idle, the apply stage distributes a small
+/// batch itself, because waking the thread would cost more.
 ///
-/// On that thread:
+/// One lock guards these parts:
 ///
 /// - [WatchRequests] creates and cancels watchers. [CancelReason] lists why a watch may end.
 /// - [LiveEvents] sends each batch to the synced watchers.
-/// - [CatchUp] reads history for the watchers that are behind.
+/// - [Rejoin] sends recent events to the watchers that are a little behind.
+/// - [CatchUp] reads history for the watchers that are further behind.
 /// - [WideDelivery] handles revisions that are too large for one page.
 /// - [ProgressNotifier] sends progress notifications.
 ///
@@ -33,8 +36,11 @@ public final class WatchHub implements StateObserver {
   /// The limit for batches in the mailbox. Beyond it, watchers read from the store instead.
   private static final long MAX_QUEUED_BYTES = 64 << 20;
 
-  /// The memory of a batch apart from its events.
-  private static final long BATCH_BYTES = 256;
+  /// A batch is small if its events times all watchers are at most this. Even if every watcher
+  /// wants every event, the apply stage is then held up only briefly.
+  private static final long MAX_SMALL_DELIVERIES = 4_096;
+
+  private static final long MAX_SMALL_BYTES = 256 << 10;
 
   private final MemberCounters counters;
   private final Settings settings;
@@ -42,6 +48,7 @@ public final class WatchHub implements StateObserver {
   private final Watchers watchers;
   private final WatchRequests requests;
   private final LiveEvents live;
+  private final Rejoin rejoin;
   private final CatchUp catchUp;
   private final WideDelivery wideDelivery;
   private final ProgressNotifier progress;
@@ -51,6 +58,7 @@ public final class WatchHub implements StateObserver {
   /// The memory of create requests in the mailbox.
   private final AtomicLong queuedCreateBytes = new AtomicLong();
 
+  private final ReentrantLock lock = new ReentrantLock();
   private final StageThread thread;
 
   /// The accounts against which the watchers were last checked. Only the apply stage uses it.
@@ -82,12 +90,11 @@ public final class WatchHub implements StateObserver {
     responses = new WatchResponses(source, counters, settings, this::ready);
     watchers = new Watchers(source, responses, wholeRevisions, counters);
     wideDelivery = new WideDelivery(watchers, responses, wholeRevisions);
-    catchUp =
-        new CatchUp(watchers, responses, wideDelivery, source, readers, this::post, onFailure);
+    rejoin = new Rejoin(watchers, source);
+    catchUp = new CatchUp(watchers, wideDelivery, source, readers, this::post, onFailure);
     progress = new ProgressNotifier(watchers, responses, source, settings.progressNanos());
-    live = new LiveEvents(watchers, responses, catchUp, progress);
-    requests =
-        new WatchRequests(watchers, responses, source, catchUp, progress, settings.memoryBytes());
+    live = new LiveEvents(watchers, responses, progress);
+    requests = new WatchRequests(watchers, responses, source, progress, settings.memoryBytes());
     this.thread = new StageThread("watch", this::run, onFailure);
   }
 
@@ -107,10 +114,25 @@ public final class WatchHub implements StateObserver {
 
   /// One iteration of the hub's thread.
   boolean run() {
-    boolean any = mailbox.drain(Runnable::run) > 0;
-    catchUp.maybeRead();
+    // Waiting for the lock may use up a wake-up, so another iteration follows.
+    boolean waited = !lock.tryLock();
+    if (waited) {
+      lock.lock();
+    }
+    try {
+      boolean any = mailbox.drain(Runnable::run) > 0;
+      boolean rejoined = rejoin.maybeSendPage();
+      catchUp.maybeRead();
+      finishWork();
+      return any || rejoined || waited;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void finishWork() {
+    watchers.trimRecent(catchUp.missesFrom());
     responses.flush();
-    return any;
   }
 
   // ---- From the apply stage
@@ -128,6 +150,9 @@ public final class WatchHub implements StateObserver {
       return;
     }
     long bytes = bytesOf(events);
+    if (bytes <= MAX_SMALL_BYTES && maybeDistributeNow(events, batchRevision)) {
+      return;
+    }
     if (queuedBytes.addAndGet(bytes) > Math.min(MAX_QUEUED_BYTES, settings.memoryBytes())) {
       queuedBytes.addAndGet(-bytes);
       post(() -> live.jumpTo(batchRevision));
@@ -135,12 +160,33 @@ public final class WatchHub implements StateObserver {
     }
     post(() -> {
       queuedBytes.addAndGet(-bytes);
-      live.distribute(new RecentEvents.Batch(events, batchRevision, bytes));
+      live.distribute(events, batchRevision);
     });
   }
 
+  /// Distributes a batch on the caller's thread, if it is small and the hub has nothing else to do.
+  private boolean maybeDistributeNow(List<Event> events, long revision) {
+    if (!lock.tryLock()) {
+      return false;
+    }
+    try {
+      long deliveries = (long) Math.max(1, events.size()) * watchers.count();
+      if (deliveries > MAX_SMALL_DELIVERIES || !mailbox.isEmpty()) {
+        return false;
+      }
+      if (live.distribute(events, revision)) {
+        // A watcher has stalled, and its stream may already have room again.
+        post(() -> {});
+      }
+      finishWork();
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   private static long bytesOf(List<Event> events) {
-    long bytes = BATCH_BYTES;
+    long bytes = RecentEvents.BATCH_BYTES;
     for (Event event : events) {
       bytes += event.bytes();
     }
@@ -234,7 +280,7 @@ public final class WatchHub implements StateObserver {
 
   /// The number of events held for watchers that are catching up.
   int eventsHeld() {
-    return catchUp.eventsHeld();
+    return watchers.recent.size();
   }
 
   /// The number of unanswered progress requests.

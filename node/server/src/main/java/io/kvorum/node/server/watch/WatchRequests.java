@@ -14,7 +14,6 @@ final class WatchRequests {
   private final Watchers watchers;
   private final WatchResponses responses;
   private final WatchSource source;
-  private final CatchUp catchUp;
   private final ProgressNotifier progress;
   private final long memoryBytes;
 
@@ -22,26 +21,28 @@ final class WatchRequests {
       Watchers watchers,
       WatchResponses responses,
       WatchSource source,
-      CatchUp catchUp,
       ProgressNotifier progress,
       long memoryBytes) {
     this.watchers = watchers;
     this.responses = responses;
     this.source = source;
-    this.catchUp = catchUp;
     this.progress = progress;
     this.memoryBytes = memoryBytes;
   }
 
   void create(WatchHub.Create create) {
-    WatchStream stream = create.stream();
-    if (stream.isClosed()) {
+    if (create.stream().isClosed()) {
       return;
     }
     if (!watchers.isActive()) {
       watchers.activate();
-      catchUp.forgetRecent();
     }
+    maybeAdd(create);
+    watchers.maybeDeactivate();
+  }
+
+  private void maybeAdd(WatchHub.Create create) {
+    WatchStream stream = create.stream();
     // Permissions may have changed since the request was read. Later changes cause a recheck.
     ApiError refusal = refusal(create.owner(), create.options().range(), source.accounts());
     if (refusal != null) {
@@ -64,7 +65,11 @@ final class WatchRequests {
         new Watcher(stream, id, create.options(), create.owner(), next, System.nanoTime());
     watchers.add(watcher);
     responses.send(stream, responses.response(id, now).setCreated(true));
-    watchers.move(watcher, next > now ? Place.SYNCED : Place.BEHIND);
+    if (next > now) {
+      watchers.move(watcher, Place.SYNCED);
+    } else {
+      watchers.queueRead(watcher);
+    }
   }
 
   void refuse(WatchStream stream, String reason) {

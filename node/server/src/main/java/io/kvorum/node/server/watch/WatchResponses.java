@@ -3,7 +3,6 @@ package io.kvorum.node.server.watch;
 import io.kvorum.node.proto.etcd.ResponseHeader;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.server.status.MemberCounters;
-import io.kvorum.node.server.watch.EventWriter.Written;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -48,7 +47,7 @@ final class WatchResponses {
   /// Sends events unless the watcher's stream is full.
   ///
   /// @param revision the hub's revision, for the header
-  boolean maybeSend(Watcher watcher, List<Written> events, long revision) {
+  boolean maybeSend(Watcher watcher, List<SharedEvent> events, long revision) {
     WatchStream stream = watcher.stream();
     if (!stream.hasRoomForEvents()) {
       watcher.advanceTo(events.getFirst().event().revision());
@@ -64,36 +63,40 @@ final class WatchResponses {
   ///
   /// @param unfinished whether more of that revision follows
   void sendEvents(
-      Watcher watcher, List<Written> events, long last, boolean unfinished, long revision) {
+      Watcher watcher, List<SharedEvent> events, long last, boolean unfinished, long revision) {
     WatchStream stream = watcher.stream();
     boolean previous = watcher.options().previous();
     // A response without events tells the client that it has everything up to the header's
     // revision. The empty last fragment of a wide revision must not claim more than that revision.
     long atRevision = events.isEmpty() ? last : Math.max(revision, last);
-    var response = response(watcher.id(), atRevision);
+    var encoded = new ArrayList<EncodedEvent>(events.size());
     long bytes = 0;
-    for (Written event : events) {
+    for (SharedEvent event : events) {
       long eventBytes = event.bytes(previous);
       boolean full = bytes > 0 && bytes + eventBytes >= settings.fragmentBytes();
       if (full && watcher.options().fragment()) {
-        send(stream, response.setFragment(true), bytes);
-        response = response(watcher.id(), atRevision);
+        send(stream, response(watcher.id(), atRevision).setFragment(true), encoded, bytes);
+        encoded = new ArrayList<>();
         bytes = 0;
       }
-      response.addEvents(event.form(previous));
+      encoded.add(event.encoded(previous));
       bytes += eventBytes;
     }
-    send(stream, response.setFragment(unfinished), bytes);
+    send(stream, response(watcher.id(), atRevision).setFragment(unfinished), encoded, bytes);
+    if (!watcher.isSynced()) {
+      stream.markHistory();
+    }
     counters.events.add(events.size());
     watcher.sent(System.nanoTime());
   }
 
   void send(WatchStream stream, WatchResponse.Builder response) {
-    send(stream, response, 0);
+    send(stream, response, List.of(), 0);
   }
 
-  private void send(WatchStream stream, WatchResponse.Builder response, long bytes) {
-    if (stream.add(response.build(), bytes)) {
+  private void send(
+      WatchStream stream, WatchResponse.Builder head, List<EncodedEvent> events, long bytes) {
+    if (stream.add(new WatchMessage(head.build(), events), bytes)) {
       streamsToFlush.add(stream);
     }
   }

@@ -1,8 +1,12 @@
 package io.kvorum.node.server.watch;
 
 import com.google.protobuf.ByteString;
+import io.grpc.BindableService;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.KeyRange;
@@ -10,10 +14,10 @@ import io.kvorum.node.proto.etcd.WatchCreateRequest;
 import io.kvorum.node.proto.etcd.WatchCreateRequest.FilterType;
 import io.kvorum.node.proto.etcd.WatchGrpc;
 import io.kvorum.node.proto.etcd.WatchRequest;
-import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.Backend;
 import io.kvorum.node.server.api.ClientIdentity;
+import io.kvorum.node.server.api.EncodedMarshaller;
 import io.kvorum.node.server.api.OpenStreams;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.ImmediateEventExecutor;
@@ -21,7 +25,7 @@ import io.netty.util.internal.ThreadExecutorMap;
 
 /// The gRPC Watch service. It reads the next request only when the stream has room for a response,
 /// so responses cannot pile up for a client that never reads.
-public final class WatchService extends WatchGrpc.WatchImplBase {
+public final class WatchService implements BindableService {
   /// The stream is ready while the connection buffers less than this. It lets a burst of events go
   /// out in large writes.
   private static final int READY_BYTES = 256 << 10;
@@ -42,8 +46,16 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
   }
 
   @Override
-  public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> responses) {
-    var call = (ServerCallStreamObserver<WatchResponse>) responses;
+  public ServerServiceDefinition bindService() {
+    MethodDescriptor<WatchRequest, WatchMessage> method =
+        EncodedMarshaller.forMethod(WatchGrpc.getWatchMethod());
+    return ServerServiceDefinition.builder(WatchGrpc.SERVICE_NAME)
+        .addMethod(method, ServerCalls.asyncBidiStreamingCall(this::watch))
+        .build();
+  }
+
+  private StreamObserver<WatchRequest> watch(StreamObserver<WatchMessage> responses) {
+    var call = (ServerCallStreamObserver<WatchMessage>) responses;
     var connection = new Connection(hub, backend, call);
     connection.unregister = streams.register(connection::end);
     return connection;
@@ -55,14 +67,14 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
     private final WatchHub hub;
     private final Backend backend;
     private final ClientIdentity.Credentials credentials;
-    private final ServerCallStreamObserver<WatchResponse> call;
+    private final ServerCallStreamObserver<WatchMessage> call;
     private final WatchStream stream;
     private Runnable unregister = () -> {};
     private boolean ended;
     private boolean requestHeldBack;
     private long aheadBytes;
 
-    Connection(WatchHub hub, Backend backend, ServerCallStreamObserver<WatchResponse> call) {
+    Connection(WatchHub hub, Backend backend, ServerCallStreamObserver<WatchMessage> call) {
       this.hub = hub;
       this.backend = backend;
       this.credentials = ClientIdentity.Credentials.current();
@@ -184,7 +196,7 @@ public final class WatchService extends WatchGrpc.WatchImplBase {
     }
 
     @Override
-    public void send(WatchResponse response) {
+    public void send(WatchMessage response) {
       if (!ended) {
         call.onNext(response);
       }

@@ -12,6 +12,9 @@ public interface WatchSource {
   /// The revision of the newest view.
   long revision();
 
+  /// The revision below which the newest view has no history.
+  long compactRevision();
+
   ResponseHeader header(long revision);
 
   /// The users and roles of the newest view.

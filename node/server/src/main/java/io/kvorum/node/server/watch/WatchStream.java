@@ -1,6 +1,5 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.proto.etcd.WatchResponse;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -12,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// One client stream and its watchers.
 ///
 /// Responses go from the hub to the stream's event loop in one task per batch. The bytes in transit
-/// are bounded. A full stream gets no events; its watchers read them from the store later.
+/// are bounded. A full stream gets no events; its watchers catch up later.
 final class WatchStream {
   /// Bytes handed over and not yet written: a few batches, so that a healthy client never stalls.
   private static final long MAX_PENDING_BYTES = 1 << 20;
@@ -21,11 +20,12 @@ final class WatchStream {
   private final Client client;
   private final AtomicLong pendingBytes = new AtomicLong();
 
-  /// Confined to the hub's thread.
+  /// Guarded by the hub's lock.
   private final TreeMap<Long, Watcher> watchers = new TreeMap<>();
 
-  private List<WatchResponse> outgoing = new ArrayList<>();
+  private List<WatchMessage> outgoing = new ArrayList<>();
   private long outgoingBytes;
+  private boolean outgoingHistory;
   private long nextId;
   private long watcherBytes;
 
@@ -42,7 +42,7 @@ final class WatchStream {
 
   /// The client's side of a stream. All methods but `isReady` run on the stream's event loop.
   interface Client {
-    void send(WatchResponse response);
+    void send(WatchMessage response);
 
     /// Whether the connection has room. Thread-safe.
     boolean isReady();
@@ -119,10 +119,15 @@ final class WatchStream {
   }
 
   /// Queues a response for the next flush. Returns true if it is the first.
-  boolean add(WatchResponse response, long bytes) {
+  boolean add(WatchMessage response, long bytes) {
     outgoing.add(response);
     outgoingBytes += bytes;
     return outgoing.size() == 1;
+  }
+
+  /// Notes that the next flush has events for a watcher that is catching up.
+  void markHistory() {
+    outgoingHistory = true;
   }
 
   /// Sets a callback to run once the next flush is written.
@@ -132,11 +137,15 @@ final class WatchStream {
 
   /// The responses of one flush.
   record Parcel(
-      WatchStream stream, List<WatchResponse> responses, long bytes, @Nullable Runnable receipt) {
+      WatchStream stream,
+      List<WatchMessage> responses,
+      long bytes,
+      boolean hasHistory,
+      @Nullable Runnable receipt) {
     /// Writes the responses, on the stream's event loop. Returns true if stalled watchers can
     /// resume.
     boolean write() {
-      for (WatchResponse response : responses) {
+      for (WatchMessage response : responses) {
         stream.client.send(response);
       }
       stream.pendingBytes.addAndGet(-bytes);
@@ -148,11 +157,12 @@ final class WatchStream {
   }
 
   Parcel takeOutgoing() {
-    var parcel = new Parcel(this, outgoing, outgoingBytes, receipt);
+    var parcel = new Parcel(this, outgoing, outgoingBytes, outgoingHistory, receipt);
     receipt = null;
     pendingBytes.addAndGet(outgoingBytes);
     outgoing = new ArrayList<>();
     outgoingBytes = 0;
+    outgoingHistory = false;
     return parcel;
   }
 }

@@ -3,11 +3,10 @@ package io.kvorum.node.server.watch;
 import io.kvorum.node.core.kv.model.Event;
 import io.kvorum.node.core.kv.model.KeyRange;
 import io.kvorum.node.server.api.ClientIdentity;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One watch on one stream. Only the hub's thread uses it.
+/// One watch on one stream. It is guarded by the hub's lock.
 ///
 /// Invariant: the stream has received every wanted event below `next`, and none from `next` on.
 final class Watcher {
@@ -19,9 +18,6 @@ final class Watcher {
   private Place place = Place.STALLED;
   private long lastSentNanos;
   private @Nullable WideRevision wide;
-
-  /// The events of the current batch that this watcher wants.
-  private List<EventWriter.Written> batch = new ArrayList<>();
 
   /// The options of a watch.
   ///
@@ -103,6 +99,8 @@ final class Watcher {
   enum Place {
     /// From each batch as it is applied.
     SYNCED,
+    /// From [RecentEvents].
+    NEAR,
     /// From the store, by the next read.
     BEHIND,
     /// From the store, in parts: its next revision is too large for one page.
@@ -144,19 +142,29 @@ final class Watcher {
     lastSentNanos = nowNanos;
   }
 
-  /// Adds a wanted event to the batch. Returns true if it is the first.
-  boolean addToBatch(EventWriter.Written written) {
-    Event event = written.event();
-    if (event.revision() < next || !options.wants(event)) {
-      return false;
-    }
-    batch.add(written);
-    return batch.size() == 1;
+  /// Returns those events of its range that it lacks and does not filter out.
+  ///
+  /// @param events ordered by revision
+  List<SharedEvent> wantedOf(List<SharedEvent> events) {
+    int from = firstLacking(events);
+    List<SharedEvent> lacking = from == 0 ? events : events.subList(from, events.size());
+    return options.noPuts() || options.noDeletes()
+        ? lacking.stream().filter(shared -> options.wants(shared.event())).toList()
+        : lacking;
   }
 
-  List<EventWriter.Written> takeBatch() {
-    List<EventWriter.Written> taken = batch;
-    batch = new ArrayList<>();
-    return taken;
+  /// Finds the index of the first event from `next` on, by bisection.
+  private int firstLacking(List<SharedEvent> events) {
+    int low = 0;
+    int high = events.size();
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (events.get(middle).event().revision() < next) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
   }
 }

@@ -3,16 +3,30 @@ package io.kvorum.node.server.watch;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.IntervalIndex;
 import io.kvorum.node.core.kv.model.KeyRange;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/// Finds the watchers of a key: single-key watchers by hash, range watchers by interval.
+/// Finds the watchers of a key: single-key watchers by hash, range watchers by interval. Watchers
+/// of the same range form a group, and an event is looked up once for all of them.
 final class WatcherIndex {
   private final Map<Bytes, Set<Watcher>> byKey = new HashMap<>();
   private final IntervalIndex<Watcher> byRange = new IntervalIndex<>();
+
+  /// The watchers of one range, and the events in it.
+  private record Match(Set<Watcher> group, List<SharedEvent> events) {}
+
+  static WatcherIndex of(List<Watcher> watchers) {
+    var index = new WatcherIndex();
+    watchers.forEach(index::add);
+    return index;
+  }
 
   void add(Watcher watcher) {
     KeyRange range = watcher.range();
@@ -37,11 +51,56 @@ final class WatcherIndex {
     }
   }
 
-  void forEachOf(Bytes key, Consumer<Watcher> found) {
+  boolean isWatched(Bytes key) {
+    boolean[] found = {false};
+    forEachGroupOf(key, _ -> found[0] = true);
+    return found[0];
+  }
+
+  /// Visits each watcher that wants some of the events, with those events. The visitor must not
+  /// change the index.
+  void forEachShare(List<SharedEvent> events, BiConsumer<Watcher, List<SharedEvent>> visitor) {
+    for (Match match : matchesOf(events)) {
+      for (Watcher watcher : match.group()) {
+        List<SharedEvent> share = watcher.wantedOf(match.events());
+        if (!share.isEmpty()) {
+          visitor.accept(watcher, share);
+        }
+      }
+    }
+  }
+
+  /// Returns the events that each watcher wants. A watcher that wants none has no entry.
+  Map<Watcher, List<SharedEvent>> sharesOf(List<SharedEvent> events) {
+    var shares = new HashMap<Watcher, List<SharedEvent>>();
+    forEachShare(events, shares::put);
+    return shares;
+  }
+
+  private List<Match> matchesOf(List<SharedEvent> events) {
+    var matches = new ArrayList<Match>();
+    var byGroup = new IdentityHashMap<Set<Watcher>, Match>(1);
+    for (SharedEvent shared : events) {
+      forEachGroupOf(
+          shared.event().current().key(),
+          group -> {
+            Match match = byGroup.get(group);
+            if (match == null) {
+              match = new Match(group, new ArrayList<>());
+              byGroup.put(group, match);
+              matches.add(match);
+            }
+            match.events().add(shared);
+          });
+    }
+    return matches;
+  }
+
+  private void forEachGroupOf(Bytes key, Consumer<Set<Watcher>> found) {
     Set<Watcher> exact = byKey.get(key);
     if (exact != null) {
-      exact.forEach(found);
+      found.accept(exact);
     }
-    byRange.forEachOf(key, found);
+    byRange.forEachGroupOf(key, found);
   }
 }

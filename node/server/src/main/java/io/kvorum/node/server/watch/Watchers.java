@@ -4,12 +4,13 @@ import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.watch.Watcher.Place;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// All watchers of the hub, each in one [Watcher.Place]. Every change of place goes through here.
 ///
-/// Only the hub's thread uses it, except for [#isActive] and [#bytes].
+/// It is guarded by the hub's lock, except for [#isActive] and [#bytes].
 final class Watchers {
 
   private final WatchSource source;
@@ -19,11 +20,17 @@ final class Watchers {
 
   final Set<WatchStream> streams = new LinkedHashSet<>();
   final WatcherIndex synced = new WatcherIndex();
+  final Set<Watcher> near = new LinkedHashSet<>();
   final Set<Watcher> behind = new LinkedHashSet<>();
   final Set<Watcher> wide = new LinkedHashSet<>();
 
   /// The watchers that asked for periodic progress notifications.
   final Set<Watcher> notified = new LinkedHashSet<>();
+
+  final RecentEvents recent;
+
+  /// The stalled and near watchers for which `recent` is kept.
+  private final Set<Watcher> needRecent = new LinkedHashSet<>();
 
   private final AtomicLong bytes = new AtomicLong();
   private int count;
@@ -45,14 +52,40 @@ final class Watchers {
     this.wholeRevisions = wholeRevisions;
     this.counters = counters;
     this.revision = source.revision();
+    this.recent = new RecentEvents(revision);
   }
 
   long revision() {
     return revision;
   }
 
-  void advanceTo(long next) {
+  /// Moves on by a batch that ends at a revision.
+  void advanceBy(List<SharedEvent> events, long next) {
     revision = next;
+    recent.add(events, next);
+  }
+
+  /// Moves on to a revision without its events.
+  void skipTo(long next) {
+    revision = next;
+    recent.restart(next);
+  }
+
+  /// Drops the recent events that no watcher needs. A watcher that has lost some of them needs
+  /// none.
+  ///
+  /// @param keepFrom a revision from which on they are kept in any case
+  void trimRecent(long keepFrom) {
+    needRecent.removeIf(watcher -> !recent.reachesBackTo(watcher.next()));
+    long oldest = keepFrom;
+    for (Watcher watcher : needRecent) {
+      oldest = Math.min(oldest, watcher.next());
+    }
+    recent.dropBefore(oldest);
+  }
+
+  int count() {
+    return count;
   }
 
   boolean isActive() {
@@ -62,7 +95,14 @@ final class Watchers {
   /// Makes the apply stage send its batches, from the current revision on.
   void activate() {
     active = true;
-    revision = now();
+    skipTo(now());
+  }
+
+  /// Stops the batches if there are no watchers.
+  void maybeDeactivate() {
+    if (count == 0) {
+      active = false;
+    }
   }
 
   /// The memory that all watchers use.
@@ -93,6 +133,7 @@ final class Watchers {
         synced.remove(watcher);
         counters.slowWatchers.increment();
       }
+      case NEAR -> near.remove(watcher);
       case BEHIND -> behind.remove(watcher);
       case WIDE -> wide.remove(watcher);
       case READING, STALLED -> {}
@@ -104,10 +145,16 @@ final class Watchers {
         synced.add(watcher);
         counters.slowWatchers.decrement();
       }
+      case NEAR -> near.add(watcher);
       case BEHIND -> behind.add(watcher);
       case WIDE -> wide.add(watcher);
       case ENDED -> counters.slowWatchers.decrement();
       case READING, STALLED -> {}
+    }
+    if (to == Place.STALLED || to == Place.NEAR) {
+      needRecent.add(watcher);
+    } else {
+      needRecent.remove(watcher);
     }
   }
 
@@ -122,9 +169,27 @@ final class Watchers {
     }
   }
 
-  /// Queues the watcher for the next read of history.
+  /// Queues the watcher for its next page, from memory or from the store.
   void queueRead(Watcher watcher) {
-    move(watcher, watcher.wide() == null ? Place.BEHIND : Place.WIDE);
+    if (watcher.wide() != null) {
+      move(watcher, Place.WIDE);
+    } else {
+      move(watcher, recent.reachesBackTo(watcher.next()) ? Place.NEAR : Place.BEHIND);
+    }
+  }
+
+  /// Sends a watcher its share of a page that ends before a revision, unless its stream is full.
+  void sendShare(Watcher watcher, List<SharedEvent> share, long nextRevision) {
+    if (!share.isEmpty() && !responses.maybeSend(watcher, share, revision)) {
+      stall(watcher);
+      return;
+    }
+    watcher.advanceTo(nextRevision);
+    if (watcher.next() > revision) {
+      move(watcher, Place.SYNCED);
+    } else {
+      queueRead(watcher);
+    }
   }
 
   /// Resumes the stalled watchers of a stream that has room again.
@@ -170,9 +235,7 @@ final class Watchers {
     counters.watchers.decrement();
     bytes.addAndGet(-watcher.options().bytes());
     count--;
-    if (count == 0) {
-      active = false;
-    }
+    maybeDeactivate();
   }
 
   /// Removes a closed stream and ends its watchers.

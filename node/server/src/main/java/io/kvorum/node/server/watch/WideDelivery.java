@@ -1,7 +1,6 @@
 package io.kvorum.node.server.watch;
 
 import io.kvorum.node.core.kv.model.Outcome;
-import io.kvorum.node.server.watch.EventWriter.Written;
 import io.kvorum.node.server.watch.Watcher.Place;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -34,12 +33,10 @@ final class WideDelivery {
   }
 
   /// Sends or buffers the part of a wide revision that was just read.
-  void takePart(Watcher watcher, WideRevision at, long compactRevision, Outcome.EventPage events) {
-    List<Written> part = watcher.takeBatch();
-    if (watcher.place() != Place.READING
-        || watchers.maybeCancelCompacted(watcher, compactRevision)) {
-      return;
-    }
+  ///
+  /// @param part the watcher's share of the events
+  void takePart(
+      Watcher watcher, WideRevision at, List<SharedEvent> part, Outcome.EventPage events) {
     boolean whole = events.nextRevision() > at.revision();
     boolean taken =
         watcher.options().fragment()
@@ -65,7 +62,7 @@ final class WideDelivery {
   }
 
   private boolean maybeSendPart(
-      Watcher watcher, WideRevision at, List<Written> part, boolean whole) {
+      Watcher watcher, WideRevision at, List<SharedEvent> part, boolean whole) {
     if (!watcher.stream().hasRoomForEvents()) {
       return false;
     }
@@ -78,10 +75,10 @@ final class WideDelivery {
 
   /// Buffers a part. Without room the watcher yields to the others; if there are none, the revision
   /// can never fit and the watcher is cancelled.
-  private boolean maybeCollect(Watcher watcher, WideRevision at, List<Written> part) {
+  private boolean maybeCollect(Watcher watcher, WideRevision at, List<SharedEvent> part) {
     long bytes = 0;
-    for (Written written : part) {
-      bytes += written.event().bytes();
+    for (SharedEvent shared : part) {
+      bytes += shared.event().bytes();
     }
     if (wholeRevisions.maybeTake(bytes)) {
       at.collect(part, bytes);
@@ -101,7 +98,7 @@ final class WideDelivery {
       return false;
     }
     long bytes = at.collectedBytes();
-    List<Written> events = at.takeCollected();
+    List<SharedEvent> events = at.takeCollected();
     // The memory is released once the connection has accepted the response.
     watcher.stream().addWide(bytes);
     watcher.stream().setLagging(true);

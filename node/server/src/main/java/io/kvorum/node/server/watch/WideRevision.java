@@ -1,6 +1,5 @@
 package io.kvorum.node.server.watch;
 
-import io.kvorum.node.server.watch.EventWriter.Written;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -12,7 +11,7 @@ final class WideRevision {
   private final long sinceNanos;
 
   private int nextSub;
-  private List<Written> collected = new ArrayList<>();
+  private List<SharedEvent> collected = new ArrayList<>();
   private long collectedBytes;
   private boolean begun;
 
@@ -62,7 +61,7 @@ final class WideRevision {
     return postponed;
   }
 
-  void collect(List<Written> part, long bytes) {
+  void collect(List<SharedEvent> part, long bytes) {
     collected.addAll(part);
     collectedBytes += bytes;
   }
@@ -71,8 +70,8 @@ final class WideRevision {
     return collectedBytes;
   }
 
-  List<Written> takeCollected() {
-    List<Written> all = collected;
+  List<SharedEvent> takeCollected() {
+    List<SharedEvent> all = collected;
     forget();
     return all;
   }

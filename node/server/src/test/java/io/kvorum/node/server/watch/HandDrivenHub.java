@@ -21,8 +21,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A hub over a real state machine in memory, whose thread is the test: nothing moves but by
-/// [#settle].
+/// A hub over a real state machine in memory, whose thread is the test: nothing that is queued
+/// moves but by [#settle].
 final class HandDrivenHub implements WatchSource {
 
   /// Shorter than any two steps of a test: whoever is idle is told.
@@ -78,6 +78,11 @@ final class HandDrivenHub implements WatchSource {
   }
 
   @Override
+  public long compactRevision() {
+    return view.compactRevision();
+  }
+
+  @Override
   public Accounts accounts() {
     return view.accounts();
   }
@@ -87,7 +92,7 @@ final class HandDrivenHub implements WatchSource {
     return ResponseHeader.newBuilder().setRevision(revision).build();
   }
 
-  /// Applies commands as one batch; the hub hears of it when it runs.
+  /// Applies commands as one batch; an idle hub distributes a small one at once.
   void apply(Command... commands) {
     var entries = new ArrayList<Committed>();
     for (Command command : commands) {
@@ -140,6 +145,13 @@ final class HandDrivenHub implements WatchSource {
     }
   }
 
+  /// Lets the hub do all that waits, while its reads of the store stay blocked.
+  void settleWithoutReads() {
+    while (hub.run()) {
+      // More may be waiting.
+    }
+  }
+
   /// Does the reads of the store that the hub has asked for.
   void read() {
     while (!readsToDo.isEmpty()) {
@@ -150,6 +162,7 @@ final class HandDrivenHub implements WatchSource {
   /// One client's stream.
   final class Client implements WatchStream.Client {
     final List<WatchResponse> responses = new ArrayList<>();
+    final List<WatchMessage> messages = new ArrayList<>();
     final WatchStream stream = new WatchStream(ImmediateEventExecutor.INSTANCE, this);
     private boolean reads = true;
     private int responsesUntilFull = Integer.MAX_VALUE;
@@ -194,8 +207,9 @@ final class HandDrivenHub implements WatchSource {
     }
 
     @Override
-    public void send(WatchResponse response) {
-      responses.add(response);
+    public void send(WatchMessage response) {
+      messages.add(response);
+      responses.add(response.decode());
       if (--responsesUntilFull == 0) {
         reads = false;
       }

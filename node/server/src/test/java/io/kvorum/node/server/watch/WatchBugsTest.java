@@ -210,7 +210,7 @@ final class WatchBugsTest {
     assertThat(client.responses).hasSize(2);
   }
 
-  /// etcd keeps all that a slow client has not read. Here it is in the store and nowhere else.
+  /// etcd keeps all that a slow client has not read. Here it keeps nothing for one client.
   @Test
   void unreadStream_isHandedNothing_andReadsOnLater() {
     HandDrivenHub.Client slow = hub.new Client();
@@ -248,7 +248,7 @@ final class WatchBugsTest {
 
   /// What is held all the time outlives young collections, and dies where garbage is expensive.
   @Test
-  void eventsAreHeld_onlyWhileTheStoreIsRead() {
+  void eventsAreHeld_onlyWhileAWatcherMayNeedThem() {
     HandDrivenHub.Client synced = hub.new Client();
     synced.watch("k", "l", 0);
     hub.settle();

@@ -53,15 +53,15 @@ final class WatchMemoryTest {
     hand.hub.closed(gone.stream);
     hand.settle();
     var client = hand.new Client();
-    var response = List.of(WatchResponse.getDefaultInstance());
+    var response = List.of(new WatchMessage(WatchResponse.getDefaultInstance(), List.of()));
     var loop = new EmbeddedChannel();
     loop.freezeTime();
 
     new Delivery(loop.eventLoop(), _ -> {}, () -> true)
         .send(
             List.of(
-                new WatchStream.Parcel(gone.stream, response, 1 << 30, null),
-                new WatchStream.Parcel(client.stream, response, 0, null)));
+                new WatchStream.Parcel(gone.stream, response, 1 << 30, false, null),
+                new WatchStream.Parcel(client.stream, response, 0, false, null)));
     loop.runPendingTasks();
 
     assertThat(gone.stream.watchers()).isEmpty();

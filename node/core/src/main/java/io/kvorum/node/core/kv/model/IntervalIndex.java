@@ -148,17 +148,23 @@ public final class IntervalIndex<T> {
 
   /// Visits every item whose range contains the key.
   public void forEachOf(Bytes key, Consumer<? super T> found) {
+    visit(root, key, group -> group.forEach(found));
+  }
+
+  /// Visits the items of every range that contains the key. A range's set stays the same object
+  /// while it has items, and must not be changed.
+  public void forEachGroupOf(Bytes key, Consumer<Set<T>> found) {
     visit(root, key, found);
   }
 
-  private void visit(@Nullable Node<T> node, Bytes key, Consumer<? super T> found) {
+  private void visit(@Nullable Node<T> node, Bytes key, Consumer<Set<T>> found) {
     if (node == null || (node.maxEnd != null && node.maxEnd.compareTo(key) <= 0)) {
       return;
     }
     visit(node.left, key, found);
     if (node.range.start().compareTo(key) <= 0) {
       if (node.range.wants(key)) {
-        node.items.forEach(found);
+        found.accept(node.items);
       }
       visit(node.right, key, found);
     }
