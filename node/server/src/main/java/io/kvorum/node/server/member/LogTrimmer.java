@@ -10,12 +10,17 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /// Keeps the log short. It tells Raft up to which entry the state is durable, and flushes the state
-/// when the log has grown long. It also drives [HeapGrowth].
+/// when the log has grown long. It also gives memory back: it flushes a small store that is written
+/// slowly, and drives [HeapGrowth].
 final class LogTrimmer {
   private static final long INTERVAL_MILLIS = 1_000;
 
   /// A restart applies this many entries in a few seconds.
   private static final long MAX_UNFLUSHED_ENTRIES = 200_000;
+
+  /// A busy store flushes by itself within this many intervals. Smaller flushes would only cost it
+  /// more merging.
+  private static final int EARLY_FLUSH_INTERVALS = 20;
 
   private final StateHolder stateHolder;
   private final RaftStage raftStage;
@@ -27,6 +32,7 @@ final class LogTrimmer {
   private final HeapGrowth heap;
   private long lastPersisted;
   private long lastApplied;
+  private long intervalsSinceFlush;
 
   LogTrimmer(
       StateHolder stateHolder,
@@ -52,12 +58,15 @@ final class LogTrimmer {
       heap.look();
       long persisted = stateHolder.persistedIndex();
       long applied = appliedIndex.getAsLong();
+      intervalsSinceFlush = persisted > lastPersisted ? 0 : intervalsSinceFlush + 1;
       if (persisted > lastPersisted || applied > lastApplied) {
         lastPersisted = persisted;
         lastApplied = applied;
         raftStage.post(replica -> replica.flushed(persisted));
       }
-      if (applied - persisted > MAX_UNFLUSHED_ENTRIES) {
+      if (applied - persisted > MAX_UNFLUSHED_ENTRIES
+          || (intervalsSinceFlush >= EARLY_FLUSH_INTERVALS && stateHolder.isWorthFlushing())) {
+        intervalsSinceFlush = 0;
         stateHolder.requestFlush();
       }
     } catch (RuntimeException failure) {

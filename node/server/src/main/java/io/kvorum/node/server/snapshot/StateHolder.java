@@ -108,6 +108,11 @@ public final class StateHolder {
     current.store().requestFlush();
   }
 
+  /// Whether an early flush of the open state pays, see [RocksStore#isWorthFlushing].
+  public synchronized boolean isWorthFlushing() {
+    return current.store().isWorthFlushing();
+  }
+
   /// Returns the position of the installed snapshot, if the log may not have been reset to it yet.
   public Optional<LogPosition> installedAt() {
     return StateFolder.installedAt(current.path());

@@ -41,6 +41,11 @@ final class RocksOptions implements AutoCloseable {
   private static final long DELETION_TRIGGER = 512;
   private static final double DELETION_RATIO = 0.5;
 
+  /// RocksDB rewrites a file of the lowest level once no snapshot is older than its rows. Every
+  /// batch releases a snapshot, and new history overlaps no file, so all of it would be written
+  /// twice. After this delay, most such files are already compacted away.
+  private static final int HISTORY_REWRITE_DELAY_SECONDS = 900;
+
   private final List<RocksObject> owned = new ArrayList<>();
   private final Cache cache;
   final DBOptions db;
@@ -64,9 +69,10 @@ final class RocksOptions implements AutoCloseable {
             .setListeners(List.of(listener));
     families.add(
         new ColumnFamilyDescriptor(
-            RocksDB.DEFAULT_COLUMN_FAMILY, family(settings, CompressionType.NO_COMPRESSION)));
+            RocksDB.DEFAULT_COLUMN_FAMILY, family(settings, CompressionType.NO_COMPRESSION, 0)));
     for (Space space : Space.values()) {
-      families.add(new ColumnFamilyDescriptor(name(space), family(settings, compression(space))));
+      ColumnFamilyOptions family = family(settings, compression(space), rewriteDelaySeconds(space));
+      families.add(new ColumnFamilyDescriptor(name(space), family));
     }
   }
 
@@ -88,14 +94,20 @@ final class RocksOptions implements AutoCloseable {
     };
   }
 
-  private ColumnFamilyOptions family(StoreSettings settings, CompressionType compression) {
+  /// The other spaces hold values. There the rewrite frees the disk space that a snapshot has kept.
+  private static int rewriteDelaySeconds(Space space) {
+    return space == Space.HISTORY ? HISTORY_REWRITE_DELAY_SECONDS : 0;
+  }
+
+  private ColumnFamilyOptions family(
+      StoreSettings settings, CompressionType compression, int rewriteDelaySeconds) {
     var table =
         new BlockBasedTableConfig()
             .setBlockCache(cache)
             .setCacheIndexAndFilterBlocks(true)
             .setPinL0FilterAndIndexBlocksInCache(true)
             .setFilterPolicy(own(new BloomFilter(BLOOM_BITS)));
-    return own(new ColumnFamilyOptions(withDeletionTrigger()))
+    return own(new ColumnFamilyOptions(withDeletionTrigger(namedOptions(rewriteDelaySeconds))))
         .setTableFormatConfig(table)
         .setCompressionType(compression)
         .setWriteBufferSize(settings.unflushedBytes())
@@ -104,21 +116,23 @@ final class RocksOptions implements AutoCloseable {
 
   /// Only `Options` has a setter for the trigger, so the column family's options are derived from
   /// it.
-  private Options withDeletionTrigger() {
+  private Options withDeletionTrigger(ColumnFamilyOptions family) {
     TablePropertiesCollectorFactory trigger =
         own(
             TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(
                 DELETION_WINDOW, DELETION_TRIGGER, DELETION_RATIO));
-    var options = own(new Options(db, uncachingDeletedFiles()));
+    var options = own(new Options(db, family));
     options.setTablePropertiesCollectorFactory(List.of(trigger));
     return options;
   }
 
-  /// Evicts the blocks of deleted files from the cache; otherwise writes alone would fill it. The
-  /// Java API has no setter for this. A higher number makes RocksDB search longer for such blocks.
-  private ColumnFamilyOptions uncachingDeletedFiles() {
+  /// The options that the Java API can set only by name.
+  private ColumnFamilyOptions namedOptions(int rewriteDelaySeconds) {
     var named = new Properties();
+    // Evicts the blocks of deleted files from the cache; otherwise writes alone would fill it. A
+    // higher number makes RocksDB search longer for such blocks.
     named.setProperty("uncache_aggressiveness", "300");
+    named.setProperty("bottommost_file_compaction_delay", Integer.toString(rewriteDelaySeconds));
     return own(ColumnFamilyOptions.getColumnFamilyOptionsFromProps(named));
   }
 

@@ -47,6 +47,13 @@ public final class RocksStore implements KvStore {
   /// Readers finish within their requests; one that does not is a bug worth stopping for.
   private static final long CLOSE_TIMEOUT_MILLIS = 30_000;
 
+  /// Less unflushed data is not worth an early flush.
+  private static final long MIN_EARLY_FLUSH_BYTES = 4 << 20;
+
+  /// A flush is later merged with the existing files. So an early flush must be at least this
+  /// fraction of their size.
+  private static final int EARLY_FLUSH_SHARE = 8;
+
   /// The version of the row layout, see `Rows` in the core.
   private static final byte FORMAT = 1;
 
@@ -243,6 +250,14 @@ public final class RocksStore implements KvStore {
   /// Starts a background flush, so that the Raft log can be compacted soon.
   public void requestFlush() {
     flush(false);
+  }
+
+  /// Whether a flush would free enough memory to pay for merging its files. In a large store it
+  /// never does.
+  public boolean isWorthFlushing() {
+    long unflushed = events.unflushedBytes();
+    return unflushed >= MIN_EARLY_FLUSH_BYTES
+        && unflushed >= (bytesOnDisk() - unflushed) / EARLY_FLUSH_SHARE;
   }
 
   private void flush(boolean wait) {

@@ -7,9 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.WouldWaitException;
+import io.kvorum.testkit.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -323,6 +325,35 @@ final class RocksStoreTest {
             StoreFailure.class,
             failure -> assertThat(failure.kind()).isEqualTo(StoreFailure.Kind.NEWER_FORMAT))
         .hasMessageContaining("run a newer version");
+  }
+
+  @Test
+  void earlyFlush_isWorthItOnlyBesideFewFiles() {
+    var settings = new StoreSettings(4 << 20, 128 << 20);
+    RocksStore store = RocksStore.open(folder.resolve("early"), settings, _ -> {});
+    putMebibytes(store, "a", 3);
+    assertThat(store.isWorthFlushing()).as("little is unflushed").isFalse();
+    putMebibytes(store, "b", 41);
+    assertThat(store.isWorthFlushing()).as("there are no files").isTrue();
+    store.flush();
+    Await.until(
+        "the flush is counted",
+        Duration.ofMinutes(2),
+        () -> !store.isWorthFlushing() && store.bytesOnDisk() > 44 << 20);
+    putMebibytes(store, "c", 5);
+    assertThat(store.isWorthFlushing()).as("less than an eighth of the files").isFalse();
+    putMebibytes(store, "d", 1);
+    assertThat(store.isWorthFlushing()).as("more than an eighth of the files").isTrue();
+    store.close();
+  }
+
+  /// Writes to a space without compression.
+  private static void putMebibytes(RocksStore store, String prefix, int count) {
+    for (int i = 0; i < count; i++) {
+      KvStore.Batch batch = store.newBatch();
+      batch.put(Space.META, bytes(prefix + i), new byte[1 << 20]);
+      store.write(batch);
+    }
   }
 
   @Test
