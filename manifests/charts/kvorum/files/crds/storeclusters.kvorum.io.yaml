@@ -995,7 +995,9 @@ spec:
                 minimum: 0.0
                 type: integer
               resources:
-                description: CPU and memory requests and limits of each member.
+                description: CPU and memory requests and limits of each member. A
+                  member sizes its caches by the memory request, and its heap by the
+                  memory limit.
                 properties:
                   claims:
                     items:

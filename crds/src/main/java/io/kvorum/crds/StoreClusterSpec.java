@@ -41,7 +41,8 @@ public record StoreClusterSpec(
     @Default("{\"size\": \"" + StorageSpec.DEFAULT_SIZE + "\"}")
         @JsonPropertyDescription("Persistent storage of each member.")
         @Nullable StorageSpec storage,
-    @JsonPropertyDescription("CPU and memory requests and limits of each member.")
+    @JsonPropertyDescription(
+            "CPU and memory requests and limits of each member. A member sizes its caches by the memory request, and its heap by the memory limit.")
         @Nullable ResourceRequirements resources,
     @JsonPropertyDescription("Configuration of the store. Most fields correspond to etcd flags.")
         @Nullable ConfigSpec config,

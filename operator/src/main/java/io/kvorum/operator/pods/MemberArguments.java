@@ -165,6 +165,24 @@ public final class MemberArguments {
             .build());
   }
 
+  /// Tells Kvorum's member its memory request, by which it sizes its caches. The kubelet fills it
+  /// in, because an admission plugin may set or change the request. It is a variable, because an
+  /// older member would refuse to start with an unknown flag.
+  List<EnvVar> memoryRequest() {
+    if (settings.upstreamEtcd()) {
+      return List.of();
+    }
+    return List.of(
+        new EnvVarBuilder()
+            .withName("ETCD_MEMORY_REQUEST_BYTES")
+            .withNewValueFrom()
+            .withNewResourceFieldRef()
+            .withResource("requests.memory")
+            .endResourceFieldRef()
+            .endValueFrom()
+            .build());
+  }
+
   /// Turns off upstream etcd's DNS check of peer addresses, because a new Pod takes a while to
   /// appear in DNS. The check adds no security, since the operator's CA signs only member
   /// certificates. etcd ignores variables that it does not know.

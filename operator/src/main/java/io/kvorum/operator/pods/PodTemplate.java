@@ -217,6 +217,7 @@ public final class PodTemplate {
         .withCommand(Objects.requireNonNullElse(settings.imageSpec().command(), List.of()))
         .withArgs(flags.flags(step))
         .withEnv(flags.env(step))
+        .addAllToEnv(flags.memoryRequest())
         .addAllToEnv(flags.peerCheck())
         .addNewPort()
         .withName("etcd-client")

@@ -2,6 +2,7 @@ package io.kvorum.operator.pods;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.StoreCluster;
@@ -41,6 +42,21 @@ final class PodTemplateTest {
   void newOperator_restartsNobody() {
     ClusterSettings settings = settings("u1", "1");
     assertThat(PodRevision.identity(settings, podOfAnEarlierOperator(settings)))
+        .isEqualTo(settings.desired().templates().http());
+  }
+
+  @Test
+  void memoryRequest_reachesNewPods_andRestartsNoOldOne() {
+    ClusterSettings settings = settings("u1", "1");
+    Pod pod = podOfAnEarlierOperator(settings);
+    Container store = pod.getSpec().getContainers().getFirst();
+    assertThat(store.getEnv())
+        .filteredOn(variable -> variable.getName().equals("ETCD_MEMORY_REQUEST_BYTES"))
+        .extracting(variable -> variable.getValueFrom().getResourceFieldRef().getResource())
+        .containsExactly("requests.memory");
+
+    store.setEnv(List.of());
+    assertThat(PodRevision.identity(settings, pod))
         .isEqualTo(settings.desired().templates().http());
   }
 

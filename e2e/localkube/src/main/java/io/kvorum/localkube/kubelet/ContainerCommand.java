@@ -3,6 +3,8 @@ package io.kvorum.localkube.kubelet;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.schema.Quantity;
+import java.math.RoundingMode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -60,7 +62,7 @@ record ContainerCommand(List<String> arguments, Map<String, String> environment)
     for (JsonNode variable : Json.items(container, "env")) {
       String name = Json.text(variable, "name");
       if (Json.has(variable, "valueFrom")) {
-        String value = from(Json.at(variable, "valueFrom"), place);
+        String value = from(Json.at(variable, "valueFrom"), container, place);
         if (value != null) {
           environment.put(name, value);
         }
@@ -83,9 +85,12 @@ record ContainerCommand(List<String> arguments, Map<String, String> environment)
     }
   }
 
-  private static @Nullable String from(@Nullable JsonNode source, Place place) {
+  private static @Nullable String from(@Nullable JsonNode source, JsonNode container, Place place) {
     if (Json.has(source, "fieldRef")) {
       return field(Json.text(source, "fieldRef", "fieldPath"), place);
+    }
+    if (Json.text(source, "resourceFieldRef", "resource").equals("requests.memory")) {
+      return memoryRequest(container);
     }
     for (String kind : List.of("configMap", "secret")) {
       JsonNode reference = Json.at(source, kind + "KeyRef");
@@ -107,6 +112,14 @@ record ContainerCommand(List<String> arguments, Map<String, String> environment)
       }
     }
     throw new Missing("environment from " + source + " is not supported here");
+  }
+
+  /// The request in bytes. As in Kubernetes, it defaults to the limit, and else to 0.
+  private static String memoryRequest(JsonNode container) {
+    return Quantity.parse(Json.text(container, "resources", "requests", "memory"))
+        .or(() -> Quantity.parse(Json.text(container, "resources", "limits", "memory")))
+        .map(bytes -> bytes.value().setScale(0, RoundingMode.CEILING).toPlainString())
+        .orElse("0");
   }
 
   private static String field(String path, Place place) {

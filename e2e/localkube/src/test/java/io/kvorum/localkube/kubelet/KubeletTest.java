@@ -15,6 +15,8 @@ import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Pods as real processes, from their start to their end.
 final class KubeletTest {
@@ -100,6 +102,32 @@ final class KubeletTest {
     assertThat(log("one", 0))
         .startsWith("hello one $(GREETING) " + address + " " + folder)
         .endsWith("/config/greeting\nhello");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          {'requests': {'memory': '256Mi'}, 'limits': {'memory': '1Gi'}} | 268435456
+          {'limits': {'memory': '16Gi'}}                                 | 17179869184
+          {}                                                             | 0
+          """)
+  void memoryRequest_isPassedInBytes(String resources, String bytes) throws Exception {
+    cluster.create(
+        "pods",
+        pod(
+            "one",
+            """
+            {'restartPolicy': 'Never',
+             'containers': [{'name': 'main', 'image': 'busybox', 'resources': %s,
+               'command': ['sh', '-c', 'echo $BYTES'],
+               'env': [{'name': 'BYTES', 'valueFrom': {'resourceFieldRef': {'resource': 'requests.memory'}}}]}]}
+            """
+                .formatted(resources)));
+    await("it has succeeded", () -> phase("one").equals("Succeeded"));
+    assertThat(log("one", 0).strip()).isEqualTo(bytes);
   }
 
   private String phase(String pod) {

@@ -27,6 +27,7 @@ final class MemberConfigs {
         config.cluster().advertiseClientUrls().stream().map(Url::text).toList(),
         config.timing(),
         config.limits(),
+        config.memoryRequestBytes(),
         config.comparisons(),
         new MemberConfig.Versions(Version.ETCD_API, Version.product()),
         config.auth());

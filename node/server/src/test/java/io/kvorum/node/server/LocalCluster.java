@@ -247,6 +247,7 @@ public final class LocalCluster implements AutoCloseable {
           List.of("http://" + endpoint()),
           new NodeConfig.Timing(20, 10, true, requestTimeout.toMillis(), Duration.ofMillis(500)),
           limits,
+          0,
           comparisons,
           new MemberConfig.Versions("3.6.11", "0.1.0"),
           auth);

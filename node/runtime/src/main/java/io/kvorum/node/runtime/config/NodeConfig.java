@@ -21,6 +21,7 @@ import java.util.Optional;
 /// @param slowApply how long applying a batch may take before it is logged
 /// @param timing the tick and timeouts
 /// @param limits the limits of requests and membership
+/// @param memoryRequestBytes the memory that is reserved for the member; 0 if unknown
 /// @param comparisons when the member compares its state with the other members'
 /// @param auth the authentication settings
 /// @param proxy the v2 proxy settings
@@ -39,6 +40,7 @@ public record NodeConfig(
     Duration slowApply,
     Timing timing,
     Limits limits,
+    long memoryRequestBytes,
     Comparisons comparisons,
     AuthSettings auth,
     V2ProxyConfig proxy) {

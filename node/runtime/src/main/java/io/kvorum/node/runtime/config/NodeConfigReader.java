@@ -90,6 +90,7 @@ public final class NodeConfigReader {
         settings.value(MonitoringFlags.WARNING_APPLY_DURATION),
         timing(),
         limits(),
+        settings.value(StoreFlags.MEMORY_REQUEST_BYTES),
         comparisons(),
         auth(),
         proxy());

@@ -33,6 +33,15 @@ final class StoreFlags {
           "5000",
           "Number of applied entries kept in the log so that slow followers can catch up.");
 
+  static final Flag<Long> MEMORY_REQUEST_BYTES =
+      works(
+          "memory-request-bytes",
+          STORE,
+          whole(0, Long.MAX_VALUE),
+          "0",
+          "Memory that is reserved for the member, such as its Pod's request. It sizes the"
+              + " caches and is not a limit. 0 means 1 GiB, or less with a small heap.");
+
   static final Flag<Duration> CORRUPT_CHECK_TIME =
       works(
           "corrupt-check-time",
@@ -111,6 +120,7 @@ final class StoreFlags {
               "5s",
               "this release has no downgrade job"),
           SNAPSHOT_CATCHUP_ENTRIES,
+          MEMORY_REQUEST_BYTES,
           PROXY,
           PROXY_FAILURE_WAIT,
           PROXY_REFRESH_INTERVAL,

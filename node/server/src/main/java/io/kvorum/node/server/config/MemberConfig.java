@@ -19,6 +19,7 @@ import java.util.Optional;
 /// @param advertiseClientUrls the client URLs that it publishes
 /// @param timing its tick and timeouts
 /// @param limits its size and count limits
+/// @param memoryRequestBytes the memory that is reserved for it; 0 if unknown
 /// @param comparisons when it compares its state with the other members'
 /// @param versions the versions that it publishes
 /// @param auth how users are authenticated
@@ -30,6 +31,7 @@ public record MemberConfig(
     List<String> advertiseClientUrls,
     NodeConfig.Timing timing,
     NodeConfig.Limits limits,
+    long memoryRequestBytes,
     NodeConfig.Comparisons comparisons,
     Versions versions,
     AuthSettings auth) {

@@ -156,8 +156,8 @@ final class MemberParts {
     NodeConfig.Timing timing = config.timing();
     raftStage = new RaftStage(port.loops().next(), timing.tickMillis(), failed);
     long heapBytes = Runtime.getRuntime().maxMemory();
-    stateHolder =
-        new StateHolder(config.folders().state(), StoreSettings.forHeap(heapBytes), failed::accept);
+    StoreSettings settings = StoreSettings.forMember(config.memoryRequestBytes(), heapBytes);
+    stateHolder = new StateHolder(config.folders().state(), settings, failed::accept);
     recovered = recover(config, stateHolder);
     views = new LatestView(stateHolder.current().kv().view());
     slowReaders = slowReaders();

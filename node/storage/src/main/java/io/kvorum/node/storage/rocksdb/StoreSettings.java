@@ -14,11 +14,45 @@ public record StoreSettings(long blockCacheBytes, long unflushedBytes, int maxOp
   /// With these limits, a million keys of 256 bytes fit in a process of 500 MB.
   public static final StoreSettings DEFAULT = new StoreSettings(96 * MEBIBYTE, 48 * MEBIBYTE);
 
+  /// The launcher gives the heap a quarter of the machine's or container's memory.
+  private static final int MEMORY_PER_HEAP = 4;
+
+  /// The memory for which [#DEFAULT] is meant. A process takes no more unless it is reserved.
+  private static final long DEFAULT_MEMORY_BYTES = 1_024 * MEBIBYTE;
+
+  /// A member needs about this much anyway, so smaller caches would only make it slow.
+  private static final long MIN_REQUEST_BYTES = 256 * MEBIBYTE;
+
+  /// Larger flushes are merged less often, but a restart has more to apply.
+  private static final long MAX_UNFLUSHED_BYTES = 192 * MEBIBYTE;
+
+  /// Sizes the limits by the memory that is reserved for a member. A cache fills up and stays full,
+  /// so it follows the request. The heap is for peaks, and follows the limit.
+  ///
+  /// @param requestBytes the reserved memory; 0 if unknown
+  public static StoreSettings forMember(long requestBytes, long heapBytes) {
+    if (requestBytes == 0) {
+      return forHeap(heapBytes);
+    }
+    return forMemory(Math.max(requestBytes, memory(heapBytes, MIN_REQUEST_BYTES)));
+  }
+
   /// Scales the limits down for a small heap, which implies a small machine or container.
   public static StoreSettings forHeap(long heapBytes) {
+    return forMemory(memory(heapBytes, DEFAULT_MEMORY_BYTES));
+  }
+
+  private static long memory(long heapBytes, long maxBytes) {
+    return Math.min(heapBytes, maxBytes / MEMORY_PER_HEAP) * MEMORY_PER_HEAP;
+  }
+
+  /// The block cache also gets a quarter of the memory beyond the default. Heap and network buffers
+  /// may take half, and the kernel caches files in the rest.
+  private static StoreSettings forMemory(long bytes) {
+    long base = Math.min(bytes, DEFAULT_MEMORY_BYTES);
     return new StoreSettings(
-        Math.clamp(heapBytes / 8 * 3, MEBIBYTE, DEFAULT.blockCacheBytes),
-        Math.clamp(heapBytes / 16 * 3, MEBIBYTE, DEFAULT.unflushedBytes));
+        Math.max(MEBIBYTE, base / 32 * 3) + (bytes - base) / 4,
+        Math.clamp(bytes / 64 * 3, MEBIBYTE, MAX_UNFLUSHED_BYTES));
   }
 
   public StoreSettings(long blockCacheBytes, long unflushedBytes) {
