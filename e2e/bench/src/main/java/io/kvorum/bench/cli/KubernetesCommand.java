@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
           + " passes if 99 of 100 writes take less than a second and no watch lags more.",
       "",
       "  bench kubernetes --nodes 5000",
-      "  bench kubernetes --find          about five minutes for each system"
+      "  bench kubernetes --find          several minutes for each system"
     })
 public final class KubernetesCommand implements Callable<Integer> {
 
@@ -45,7 +45,7 @@ public final class KubernetesCommand implements Callable<Integer> {
   double durationSeconds = 20;
 
   @Option(names = "--warm-up", paramLabel = "SECONDS", description = "Load before the first trial.")
-  double warmUpSeconds = 20;
+  double warmUpSeconds = 120;
 
   @Option(
       names = "--systems",

@@ -2,14 +2,15 @@ package io.kvorum.bench.kubernetes;
 
 import java.util.OptionalInt;
 
-/// The search for the largest number of nodes that passes a trial. It grows by half until a trial
-/// fails, and then bisects.
+/// The search for the largest number of nodes that passes a trial. It grows by half until a size
+/// fails twice, and then bisects. One stall of the machine thus cannot end the growth.
 ///
 /// @param passed the largest number that passed, or 0
-/// @param failed the smallest number that failed, or 0
-record NodeSearch(int passed, int failed) {
+/// @param failed the smallest number that failed for good, or 0
+/// @param doubtful the number that has just failed for the first time while growing, or 0
+record NodeSearch(int passed, int failed, int doubtful) {
 
-  static final NodeSearch START = new NodeSearch(0, 0);
+  static final NodeSearch START = new NodeSearch(0, 0, 0);
 
   /// The generator keeps every object's revision in memory.
   static final int MAX_NODES = 1_000_000;
@@ -20,11 +21,18 @@ record NodeSearch(int passed, int failed) {
   private static final int STEP = 100;
 
   NodeSearch after(int nodes, boolean hasPassed) {
-    return hasPassed ? new NodeSearch(nodes, failed) : new NodeSearch(passed, nodes);
+    if (hasPassed) {
+      return new NodeSearch(nodes, failed, 0);
+    }
+    boolean first = failed == 0 && doubtful == 0;
+    return first ? new NodeSearch(passed, 0, nodes) : new NodeSearch(passed, nodes, 0);
   }
 
-  /// The size of the trial that follows the first or a later one. Empty when the search is over.
+  /// The size of the next trial, after at least one. Empty when the search is over.
   OptionalInt next() {
+    if (doubtful > 0) {
+      return OptionalInt.of(doubtful);
+    }
     if (failed == 0) {
       int larger = Math.min(MAX_NODES, rounded(passed + Math.max(STEP, passed / 2)));
       return larger > passed ? OptionalInt.of(larger) : OptionalInt.empty();

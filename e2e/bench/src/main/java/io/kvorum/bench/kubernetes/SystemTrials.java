@@ -31,9 +31,11 @@ record SystemTrials(String name, String description, List<Trial> trials, Optiona
         .orElse(0);
   }
 
+  /// The smallest trial above all that passed.
   Optional<Trial> smallestFailed() {
+    int passed = largestPassed();
     return trials.stream()
-        .filter(trial -> !trial.result().passed())
+        .filter(trial -> trial.result().nodes() > passed)
         .min(Comparator.comparingInt(trial -> trial.result().nodes()));
   }
 }

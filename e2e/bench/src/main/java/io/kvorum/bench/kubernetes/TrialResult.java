@@ -47,7 +47,7 @@ record TrialResult(
       reasons.add(
           String.format(
               Locale.ROOT,
-              "%.1f%% of the writes took a second or failed",
+              "%.2f%% of the writes took a second or failed",
               100 * writes.missedShare()));
       reasons.addAll(writes.errors());
     }

@@ -8,6 +8,7 @@ import io.kvorum.bench.load.LoadEndpoint;
 import io.kvorum.bench.load.SecurityOptions;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -61,10 +62,14 @@ final class TrialSeries {
     }
   }
 
-  /// Members run for days, so their compilers should not be measured, nor the generator's.
+  /// Members run for days, so their compilers should not be measured, nor the generator's. Cold
+  /// members may fall behind and end a trial early, so trials follow until the time is spent.
   private void warmUp() {
-    if (!settings.warmUp().isZero()) {
-      SystemTrials.Trial trial = measure(settings.nodes(), settings.warmUp());
+    Duration left = settings.warmUp();
+    while (left.isPositive()) {
+      SystemTrials.Trial trial =
+          measure(settings.nodes(), Collections.min(List.of(left, settings.duration())));
+      left = left.minusNanos((long) Math.ceil(trial.result().seconds() * 1e9));
       ComparisonRun.say("  warm-up, " + KubernetesTable.progress(trial));
       if (!trial.result().faults().isEmpty()) {
         throw new IllegalStateException("in the warm-up: " + trial.result().faults());
