@@ -168,6 +168,19 @@ final class KvTest {
   }
 
   @Test
+  void maxRows_ofAPastRange_includeKeysThatWereDeletedSince() {
+    for (int i = 1; i <= 100; i++) {
+      kv.apply(List.of(put(i, "k" + i)));
+    }
+    var delete = new Command.DeleteRange(Bytes.utf8("k"), Bytes.utf8("l"), false);
+    ReadView view = kv.apply(List.of(entry(101, delete))).view();
+    RangeQuery past = RangeQuery.of(Bytes.utf8("k"), Bytes.utf8("l")).withRevision(101);
+    assertThat(view.maxRowsOf(past)).isGreaterThanOrEqualTo(200);
+    assertThat(view.maxRowsOf(past.withCountOnly())).isGreaterThanOrEqualTo(200);
+    assertThat(view.maxRowsOf(past.withRevision(102))).isZero();
+  }
+
+  @Test
   void etcdHashesTheSameContentTheSame() {
     kv.apply(
         List.of(

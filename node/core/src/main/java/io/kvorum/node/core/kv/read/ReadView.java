@@ -211,19 +211,21 @@ public final class ReadView implements AutoCloseable {
     if (range.isEmpty() || query.rangeEnd().isEmpty()) {
       return 1;
     }
+    if (revisionOf(query) < revision()) {
+      // The counts know nothing of the keys that were deleted since, or of old versions.
+      return maxRetainedChanges();
+    }
     long inRange = present.counts().estimate(range);
     if (!query.countOnly() && !query.endsAtLimit()) {
       return inRange;
     }
     long shown = query.countOnly() ? 0 : Math.min(query.limit(), inRange);
-    return shown + estimateCount(query, inRange);
+    // A count walks parts of two buckets.
+    return shown + Math.min(2 * KeyCounts.MAX_BUCKET, inRange);
   }
 
-  /// A count walks parts of two buckets. At an earlier revision, it also walks the changes since.
-  private long estimateCount(RangeQuery query, long inRange) {
-    long parts = Math.min(2 * KeyCounts.MAX_BUCKET, inRange);
-    boolean isPast = query.revision() > 0 && query.revision() < revision();
-    return isPast ? parts + Math.min(inRange, revision() - query.revision()) : parts;
+  private long maxRetainedChanges() {
+    return (bytesInUse() - BASE_BYTES) / Rows.cost(Bytes.EMPTY, 0);
   }
 
   public long maxRowsOf(Command.Txn txn) {
