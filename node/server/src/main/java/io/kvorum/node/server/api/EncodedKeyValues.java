@@ -31,7 +31,7 @@ final class EncodedKeyValues {
 
   void add(KeyValue kv) {
     int length = KeyValueFormat.size(kv);
-    int needed = KeyValueFormat.fieldSize(length) + length;
+    int needed = KeyValueFormat.bytesSize(length);
     if (needed > open.length - used) {
       makeRoom(needed);
     }

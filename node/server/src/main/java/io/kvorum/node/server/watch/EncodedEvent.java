@@ -1,6 +1,8 @@
 package io.kvorum.node.server.watch;
 
 import static com.google.protobuf.WireFormat.WIRETYPE_LENGTH_DELIMITED;
+import static io.kvorum.node.core.kv.read.KeyValueFormat.bytesSize;
+import static io.kvorum.node.core.kv.read.KeyValueFormat.fieldSize;
 import static io.kvorum.node.proto.etcd.WatchResponse.EVENTS_FIELD_NUMBER;
 import static io.kvorum.node.proto.mvcc.Event.KV_FIELD_NUMBER;
 import static io.kvorum.node.proto.mvcc.Event.PREV_KV_FIELD_NUMBER;
@@ -16,6 +18,7 @@ import com.google.protobuf.CodedOutputStream;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Event;
 import io.kvorum.node.core.kv.model.KeyValue;
+import io.kvorum.node.core.kv.read.KeyValueFormat;
 import io.kvorum.node.proto.mvcc.Event.EventType;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -31,9 +34,6 @@ final class EncodedEvent {
   /// Longer keys and values are not copied, so that a large event is not held twice.
   static final int MAX_COPIED_BYTES = 512;
 
-  /// The bytes of a tag. All field numbers here are below 16.
-  private static final int TAG_BYTES = 1;
-
   private final byte[] copied;
   private final List<Gap> gaps;
   private final int size;
@@ -48,8 +48,8 @@ final class EncodedEvent {
           case PUT -> EventType.PUT_VALUE;
           case DELETE -> EventType.DELETE_VALUE;
         };
-    int eventSize = numberSize(type) + fieldSize(sizeOf(current)) + fieldSize(sizeOf(previous));
-    size = fieldSize(eventSize);
+    int eventSize = fieldSize(type) + bytesSize(sizeOf(current)) + bytesSize(sizeOf(previous));
+    size = bytesSize(eventSize);
     copied = new byte[size - uncopiedBytes(current) - uncopiedBytes(previous)];
     var encoder = new Encoder(CodedOutputStream.newInstance(copied), new ArrayList<>());
     try {
@@ -96,23 +96,7 @@ final class EncodedEvent {
   }
 
   private static int sizeOf(@Nullable KeyValue kv) {
-    if (kv == null) {
-      return 0;
-    }
-    return fieldSize(kv.key().length())
-        + numberSize(kv.createRevision())
-        + numberSize(kv.modRevision())
-        + numberSize(kv.version())
-        + fieldSize(kv.value().length())
-        + numberSize(kv.lease());
-  }
-
-  private static int fieldSize(int length) {
-    return length == 0 ? 0 : TAG_BYTES + CodedOutputStream.computeUInt32SizeNoTag(length) + length;
-  }
-
-  private static int numberSize(long number) {
-    return number == 0 ? 0 : TAG_BYTES + CodedOutputStream.computeInt64SizeNoTag(number);
+    return kv == null ? 0 : KeyValueFormat.size(kv);
   }
 
   /// Writes fields as protobuf does: it leaves out those that are zero or empty.

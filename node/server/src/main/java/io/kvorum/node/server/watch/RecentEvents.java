@@ -18,6 +18,7 @@ final class RecentEvents {
   static final long BATCH_BYTES = 256;
 
   private final ArrayDeque<Batch> batches = new ArrayDeque<>();
+  private final long maxBytes;
   private int events;
   private long bytes;
 
@@ -35,7 +36,9 @@ final class RecentEvents {
   /// @param nextRevision the first revision after them
   record Page(List<SharedEvent> events, long nextRevision) {}
 
-  RecentEvents(long revision) {
+  /// @param memoryBytes the memory for all watchers, of which the events take a quarter at most
+  RecentEvents(long revision, long memoryBytes) {
+    this.maxBytes = Math.min(MAX_BYTES, memoryBytes / 4);
     this.floor = revision;
   }
 
@@ -48,7 +51,7 @@ final class RecentEvents {
     batches.addLast(new Batch(added, revision, addedBytes));
     events += added.size();
     bytes += addedBytes;
-    while (events > MAX_EVENTS || bytes > MAX_BYTES) {
+    while (events > MAX_EVENTS || bytes > maxBytes) {
       dropOldest();
     }
   }

@@ -88,7 +88,7 @@ public final class WatchHub implements StateObserver {
     this.settings = settings;
     var wholeRevisions = new WholeRevisions(settings.wholeRevisionBytes());
     responses = new WatchResponses(source, counters, settings, this::ready);
-    watchers = new Watchers(source, responses, wholeRevisions, counters);
+    watchers = new Watchers(source, responses, wholeRevisions, counters, settings.memoryBytes());
     wideDelivery = new WideDelivery(watchers, responses, wholeRevisions);
     rejoin = new Rejoin(watchers, source);
     catchUp = new CatchUp(watchers, wideDelivery, source, readers, this::post, onFailure);

@@ -46,13 +46,14 @@ final class Watchers {
       WatchSource source,
       WatchResponses responses,
       WholeRevisions wholeRevisions,
-      MemberCounters counters) {
+      MemberCounters counters,
+      long memoryBytes) {
     this.source = source;
     this.responses = responses;
     this.wholeRevisions = wholeRevisions;
     this.counters = counters;
     this.revision = source.revision();
-    this.recent = new RecentEvents(revision);
+    this.recent = new RecentEvents(revision, memoryBytes);
   }
 
   long revision() {

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
+import io.kvorum.node.core.kv.model.Event;
+import io.kvorum.node.core.kv.model.KeyValue;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.testkit.Seeds;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -164,6 +166,16 @@ final class WatchSharingTest {
     client.reads(true);
     hand.settle();
     assertThat(client.revisions()).isEqualTo(revisions(2, 12));
+  }
+
+  @Test
+  void recentEvents_takeLessOfASmallHeap() {
+    var value = new KeyValue(Bytes.utf8("k"), 2, 2, 1, 0, Bytes.wrap(new byte[1 << 20]));
+    var recent = new RecentEvents(1, 16 << 20);
+    for (int revision = 2; revision < 12; revision++) {
+      recent.add(SharedEvent.allOf(List.of(new Event(Event.Kind.PUT, value, null))), revision);
+    }
+    assertThat(recent.size()).isEqualTo(3);
   }
 
   @Test

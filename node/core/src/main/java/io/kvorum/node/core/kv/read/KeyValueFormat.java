@@ -66,7 +66,8 @@ public final class KeyValueFormat {
         + fieldSize(change.lease());
   }
 
-  private static int bytesSize(int length) {
+  /// The size of a one-byte tag, a length and that many bytes, or nothing for none.
+  public static int bytesSize(int length) {
     return fieldSize(length) + length;
   }
 
