@@ -27,14 +27,19 @@ public final class LatestView {
   }
 
   /// The newest view, retained; the caller closes it.
+  ///
+  /// @throws IllegalStateException after [#close]. That ends the timers of a Raft loop that clients
+  ///   share, and that therefore outlives the member.
   public ReadView retain() {
     while (true) {
       ReadView view = current;
       if (view.maybeRetain()) {
         return view;
       }
-      // It was replaced meanwhile, so there is a newer one.
-      Thread.onSpinWait();
+      // A view is closed only after it is replaced, except for the last one.
+      if (view.equals(current)) {
+        throw new IllegalStateException("the member has stopped");
+      }
     }
   }
 

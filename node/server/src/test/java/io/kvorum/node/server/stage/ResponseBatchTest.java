@@ -1,0 +1,59 @@
+package io.kvorum.node.server.stage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.node.core.replica.Answer;
+import io.netty.channel.EventLoop;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.local.LocalIoHandler;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+final class ResponseBatchTest {
+  private static final int CALLS = 1_000;
+
+  private final EventLoop loop =
+      new MultiThreadIoEventLoopGroup(1, LocalIoHandler.newFactory()).next();
+  private final CountDownLatch unanswered = new CountDownLatch(CALLS);
+  private final CompletableFuture<Long> unansweredAtTick = new CompletableFuture<>();
+
+  @Test
+  void slowAnswers_letTheLoopsTimersRun() throws Exception {
+    try {
+      loop.execute(this::answerAll);
+
+      assertThat(unansweredAtTick.get(5, TimeUnit.MINUTES)).isPositive();
+      assertThat(unanswered.await(5, TimeUnit.MINUTES)).isTrue();
+    } finally {
+      var _ = loop.parent().shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    }
+  }
+
+  private void answerAll() {
+    var batch = new ResponseBatch((_, _) -> {});
+    for (int i = 0; i < CALLS; i++) {
+      batch.answer(new SlowIfFirst(), new Answer.ReadReady());
+    }
+    batch.flush();
+  }
+
+  private void tick() {
+    unansweredAtTick.complete(unanswered.getCount());
+  }
+
+  private final class SlowIfFirst extends PendingCall {
+    @Override
+    protected void answered(Answer answer) {
+      if (unanswered.getCount() == CALLS) {
+        var _ = loop.schedule(ResponseBatchTest.this::tick, 0, TimeUnit.NANOSECONDS);
+        long began = System.nanoTime();
+        while (System.nanoTime() - began < ResponseBatch.MAX_BUSY_NANOS) {
+          Thread.onSpinWait();
+        }
+      }
+      unanswered.countDown();
+    }
+  }
+}
