@@ -205,6 +205,11 @@ public final class MemoryStore implements KvStore {
     }
 
     @Override
+    public Snapshot cached() {
+      return this;
+    }
+
+    @Override
     public synchronized boolean maybeRetain() {
       if (holders == 0) {
         return false;

@@ -69,6 +69,11 @@ public interface Backend {
   /// @return false if the queue is full
   boolean offerSlowRead(Runnable read);
 
+  /// Runs a small read that needs the disk outside the event loops. It waits behind no large one.
+  ///
+  /// @return false if the queue is full
+  boolean offerDiskRead(Runnable read);
+
   /// The effective quota in bytes; [Long#MAX_VALUE] if there is none.
   long quotaBytes();
 

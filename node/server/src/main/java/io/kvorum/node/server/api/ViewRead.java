@@ -7,16 +7,19 @@ import io.kvorum.node.core.kv.model.AuthRefusal;
 import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.kv.model.ResponseBudget;
 import io.kvorum.node.core.kv.read.ReadView;
+import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.runtime.rpc.ApiError;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// A read that runs once the view is fresh enough. Its response is charged to [ResponseMemory].
 ///
-/// A small read is served on the call's event loop. One that may scan many rows, or turns out to
-/// have large values, goes to the slow readers.
+/// A small read is served on the call's event loop if its rows are in memory, and otherwise by the
+/// disk readers. One that may scan many rows, or turns out to have large values, goes to the slow
+/// readers.
 public abstract class ViewRead<T> extends UnaryCall<T> {
   /// A read that waits longer than this counts as slow, as in etcd.
   private static final long SLOW_READ_NANOS = 500_000_000;
@@ -94,26 +97,40 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   }
 
   private void serve() {
-    ReadView view = backend.retainView();
-    long rows = maxRows(view);
-    // A single value is no larger than a request.
-    long maxBytes = rows <= 1 ? Long.MAX_VALUE : MAX_BYTES_ON_EVENT_LOOP;
+    serveSmall(backend.retainView(), true);
+  }
+
+  /// Takes ownership of the view.
+  private void serveSmall(ReadView view, boolean onEventLoop) {
     boolean moved = false;
     try {
-      if (rows > MAX_ROWS_ON_EVENT_LOOP || !maybeServe(view, maxBytes, false)) {
-        moved =
-            backend
-                .responseMemory()
-                .offer(backend::offerSlowRead, requestBytes(), () -> serveSlowly(view));
-        if (!moved) {
-          fail(ApiError.TOO_MANY_REQUESTS);
-        }
+      if (!maybeServeSmall(onEventLoop ? view.cached() : view)) {
+        moved = maybeMove(backend::offerSlowRead, () -> serveSlowly(view));
       }
+    } catch (WouldWaitException _) {
+      memory.reset();
+      moved = maybeMove(backend::offerDiskRead, () -> serveSmall(view, false));
     } finally {
       if (!moved) {
         release(view);
       }
     }
+  }
+
+  private boolean maybeServeSmall(ReadView view) {
+    long rows = maxRows(view);
+    // A single value is no larger than a request.
+    long maxBytes = rows <= 1 ? Long.MAX_VALUE : MAX_BYTES_ON_EVENT_LOOP;
+    return rows <= MAX_ROWS_ON_EVENT_LOOP && maybeServe(view, maxBytes, false);
+  }
+
+  /// Queues the read for other threads, or fails the call.
+  private boolean maybeMove(Predicate<Runnable> queue, Runnable read) {
+    boolean queued = backend.responseMemory().offer(queue, requestBytes(), read);
+    if (!queued) {
+      fail(ApiError.TOO_MANY_REQUESTS);
+    }
+    return queued;
   }
 
   private void serveSlowly(ReadView view) {

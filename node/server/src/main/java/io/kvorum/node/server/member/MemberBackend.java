@@ -68,6 +68,7 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
       StateHolder stateHolder,
       RequestIds ids,
       Executor slowReaders,
+      Executor diskReaders,
       Supplier<Cluster> cluster,
       LongSupplier appliedIndex,
       MemberEvents events) {}
@@ -209,8 +210,17 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
 
   @Override
   public boolean offerSlowRead(Runnable read) {
+    return offer(parts.slowReaders(), read);
+  }
+
+  @Override
+  public boolean offerDiskRead(Runnable read) {
+    return offer(parts.diskReaders(), read);
+  }
+
+  private static boolean offer(Executor readers, Runnable read) {
     try {
-      parts.slowReaders().execute(read);
+      readers.execute(read);
       return true;
     } catch (RejectedExecutionException full) {
       return false;

@@ -69,10 +69,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -82,15 +82,18 @@ import java.util.stream.Stream;
 /// them.
 ///
 /// Threads: the Raft loop (which also carries the peer connections), the log stage, the apply
-/// stage, compaction, the watch hub and its reader, two slow readers, and the log trimmer. Client
-/// connections run on the event loops of the client ports. On a small machine, the Raft loop is one
-/// of those.
+/// stage, compaction, the watch hub and its reader, the slow and the disk readers, and the log
+/// trimmer. Client connections run on the event loops of the client ports. On a small machine, the
+/// Raft loop is one of those.
 final class MemberParts {
 
   /// How many large ranges and hashes run at once. Each occupies a core.
   private static final int SLOW_READERS = 2;
 
   private static final int MAX_WAITING_SLOW_READS = 1_000;
+
+  /// How many small reads wait for the disk at once.
+  private static final int DISK_READERS = 4;
 
   /// A learner or follower that is a few seconds behind at full load is not sent a snapshot.
   private static final int MAX_PENDING_REQUESTS = 20_000;
@@ -122,6 +125,7 @@ final class MemberParts {
   private final LatestView views;
   final MemberBackend backend;
   private final ThreadPoolExecutor slowReaders;
+  private final ThreadPoolExecutor diskReaders;
   private final ExecutorService watchReader;
   final WatchHub hub;
   final Lessor lessor;
@@ -160,7 +164,8 @@ final class MemberParts {
     stateHolder = new StateHolder(config.folders().state(), settings, failed::accept);
     recovered = recover(config, stateHolder);
     views = new LatestView(stateHolder.current().kv().view());
-    slowReaders = slowReaders();
+    slowReaders = readers("slow-reader-", SLOW_READERS, MAX_WAITING_SLOW_READS);
+    diskReaders = readers("disk-reader-", DISK_READERS, MAX_PENDING_REQUESTS);
     watchReader =
         Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("watch-reader").daemon().factory());
@@ -173,6 +178,7 @@ final class MemberParts {
                 stateHolder,
                 ids,
                 slowReaders,
+                diskReaders,
                 this::cluster,
                 this::appliedIndex,
                 events));
@@ -302,15 +308,15 @@ final class MemberParts {
     return observers;
   }
 
-  private static ThreadPoolExecutor slowReaders() {
+  private static ThreadPoolExecutor readers(String name, int threads, int maxWaiting) {
     var pool =
         new ThreadPoolExecutor(
-            SLOW_READERS,
-            SLOW_READERS,
+            threads,
+            threads,
             1,
             TimeUnit.MINUTES,
-            new ArrayBlockingQueue<>(MAX_WAITING_SLOW_READS),
-            Thread.ofPlatform().name("slow-reader-", 0).daemon().factory());
+            new LinkedBlockingQueue<>(maxWaiting),
+            Thread.ofPlatform().name(name, 0).daemon().factory());
     pool.allowCoreThreadTimeOut(true);
     return pool;
   }
@@ -495,6 +501,7 @@ final class MemberParts {
     compaction.close();
     hub.close();
     slowReaders.shutdownNow();
+    diskReaders.shutdownNow();
     listings.close();
     hashes.close();
     authentication.close();

@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the replica on the event loop that also carries the peer connections, so messages need no
-/// thread switch. The stage never waits for the disk, so a slow sync does not delay heartbeats.
+/// thread switch. The stage never waits for the disk, so a slow disk does not delay heartbeats.
 ///
 /// Requests and reports from other stages arrive through mailboxes. The first sender of a batch
 /// wakes the loop. Each run drains the mailboxes, advances the replica once, and flushes its

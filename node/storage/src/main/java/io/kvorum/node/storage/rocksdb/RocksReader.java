@@ -3,6 +3,7 @@ package io.kvorum.node.storage.rocksdb;
 import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
+import io.kvorum.node.core.kv.store.WouldWaitException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
+import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
@@ -18,37 +20,81 @@ import org.rocksdb.Snapshot;
 /// Reads a snapshot of the store, or the newest state at each call.
 final class RocksReader implements KvStore.Snapshot {
 
+  /// Passing more deleted rows than this counts as waiting.
+  private static final long MAX_SKIPPED_ROWS = 1_000;
+
   private final RocksStore store;
+  private final boolean mayWait;
   private final @Nullable Snapshot snapshot;
   private final ReadOptions options;
 
   /// The reference count. At 0 the native objects are released.
   private final AtomicInteger holders = new AtomicInteger(1);
 
-  private RocksReader(RocksStore store, @Nullable Snapshot snapshot) {
+  /// This snapshot without disk access, once somebody has asked for it.
+  private @Nullable RocksReader cached;
+
+  private RocksReader(RocksStore store, @Nullable Snapshot snapshot, boolean mayWait) {
     this.store = store;
     this.snapshot = snapshot;
-    options = snapshot == null ? new ReadOptions() : new ReadOptions().setSnapshot(snapshot);
+    this.mayWait = mayWait;
+    options = newOptions();
+  }
+
+  private ReadOptions newOptions() {
+    var how = new ReadOptions();
+    if (snapshot != null) {
+      how.setSnapshot(snapshot);
+    }
+    return mayWait
+        ? how
+        : how.setReadTier(ReadTier.BLOCK_CACHE_TIER).setMaxSkippableInternalKeys(MAX_SKIPPED_ROWS);
   }
 
   /// Reads the newest state at each call. The store owns this reader.
   static RocksReader latest(RocksStore store) {
-    return new RocksReader(store, null);
+    return new RocksReader(store, null, true);
+  }
+
+  @Override
+  public synchronized RocksReader cached() {
+    if (cached == null) {
+      cached = mayWait ? new RocksReader(store, snapshot, false) : this;
+    }
+    return cached;
+  }
+
+  private synchronized void closeOptions() {
+    options.close();
+    if (cached != null) {
+      cached.options.close();
+    }
+  }
+
+  private RuntimeException failed(String operation, RocksDBException cause) {
+    return !mayWait && RocksStore.isIncomplete(cause)
+        ? new WouldWaitException()
+        : store.failed(operation, cause);
   }
 
   /// Reads a snapshot, and keeps the store open until the reader is closed.
   static RocksReader pinned(RocksStore store) {
     store.users().enter();
-    return new RocksReader(store, store.db().getSnapshot());
+    return new RocksReader(store, store.db().getSnapshot(), true);
   }
 
   @Override
   public byte @Nullable [] get(Space space, byte[] key) {
     enter();
     try {
-      return store.db().get(store.family(space), options, key);
+      byte[] row = store.db().get(store.family(space), options, key);
+      // Some releases of RocksDB return an empty value when the row's file is not open.
+      if (!mayWait && row != null && row.length == 0) {
+        throw new WouldWaitException();
+      }
+      return row;
     } catch (RocksDBException e) {
-      throw store.failed("read from " + space, e);
+      throw failed("read from " + space, e);
     } finally {
       leave();
     }
@@ -58,6 +104,9 @@ final class RocksReader implements KvStore.Snapshot {
   public List<byte @Nullable []> multiGet(Space space, List<byte[]> keys) {
     if (keys.isEmpty()) {
       return List.of();
+    }
+    if (!mayWait) {
+      throw new WouldWaitException();
     }
     enter();
     try {
@@ -123,7 +172,7 @@ final class RocksReader implements KvStore.Snapshot {
       throw new StoreFailure(StoreFailure.Kind.MISUSED, "a snapshot is closed twice", null);
     }
     if (left == 0) {
-      options.close();
+      closeOptions();
       if (snapshot != null) {
         store.db().releaseSnapshot(snapshot);
         store.users().leave();
@@ -164,10 +213,7 @@ final class RocksReader implements KvStore.Snapshot {
       this.space = space;
       this.from = from;
       this.fillsCache = fillsCache;
-      options = new ReadOptions().setFillCache(fillsCache);
-      if (reading.snapshot != null) {
-        options.setSnapshot(reading.snapshot);
-      }
+      options = reading.newOptions().setFillCache(fillsCache);
       bound = to == null ? null : new Slice(to);
       if (bound != null) {
         options.setIterateUpperBound(bound);
@@ -222,7 +268,7 @@ final class RocksReader implements KvStore.Snapshot {
       try {
         iterator.status();
       } catch (RocksDBException e) {
-        throw reading.store.failed("walk through " + space, e);
+        throw reading.failed("walk through " + space, e);
       }
       return false;
     }

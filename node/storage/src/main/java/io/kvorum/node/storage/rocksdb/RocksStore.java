@@ -70,7 +70,6 @@ public final class RocksStore implements KvStore {
   private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
   private final WriteOptions withoutStall =
       new WriteOptions().setDisableWAL(true).setNoSlowdown(true);
-  private final ReadOptions cached = new ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER);
   private final ReadOptions persisted = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER);
   private final RocksReader latest;
 
@@ -203,22 +202,10 @@ public final class RocksStore implements KvStore {
 
   @Override
   public byte @Nullable [] getCached(Space space, byte[] key) {
-    users.enter();
-    try {
-      byte[] row = db.get(family(space), cached, key);
-      // Some releases of RocksDB return an empty value when the row's file is not open.
-      if (row != null && row.length == 0) {
-        throw new WouldWaitException();
-      }
-      return row;
-    } catch (RocksDBException e) {
-      throw isIncomplete(e) ? new WouldWaitException() : failed("read from " + space, e);
-    } finally {
-      users.leave();
-    }
+    return latest.cached().get(space, key);
   }
 
-  private static boolean isIncomplete(RocksDBException e) {
+  static boolean isIncomplete(RocksDBException e) {
     return e.getStatus() != null && e.getStatus().getCode() == Status.Code.Incomplete;
   }
 
@@ -387,7 +374,6 @@ public final class RocksStore implements KvStore {
     db.close();
     writeOptions.close();
     withoutStall.close();
-    cached.close();
     persisted.close();
     options.close();
     events.close();

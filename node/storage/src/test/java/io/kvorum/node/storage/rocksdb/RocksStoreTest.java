@@ -167,7 +167,7 @@ final class RocksStoreTest {
 
   /// More files than may be open, and more rows than the cache holds.
   @Test
-  void getCached_isRightOrRefuses_whateverIsInMemory() {
+  void cachedReads_areRightOrRefuse_whateverIsInMemory() {
     StoreSettings tight = new StoreSettings(1 << 20, 1 << 20, 20);
     RocksStore store = RocksStore.open(folder.resolve("db"), tight, _ -> {});
     String filling = "x".repeat(1_000);
@@ -196,6 +196,54 @@ final class RocksStoreTest {
     }
     assertThat(found).isPositive();
     assertThat(refused).isPositive();
+    assertCachedWalksAreRightOrRefuse(store);
+    store.close();
+  }
+
+  private static void assertCachedWalksAreRightOrRefuse(KvStore store) {
+    var random = new SplittableRandom(2);
+    int walked = 0;
+    int refused = 0;
+    try (KvStore.Snapshot snapshot = store.snapshot()) {
+      for (int n = 0; n < 2_000; n++) {
+        int from = random.nextInt(6_100);
+        try {
+          assertThat(twentyFrom(from, snapshot.cached())).isEqualTo(twentyFrom(from, snapshot));
+          walked++;
+        } catch (WouldWaitException _) {
+          refused++;
+          assertThat(twentyFrom(from, snapshot)).hasSizeLessThanOrEqualTo(10);
+        }
+      }
+    }
+    assertThat(walked).isPositive();
+    assertThat(refused).isPositive();
+  }
+
+  private static List<String> twentyFrom(int first, KvStore.Reader reader) {
+    var rows = new ArrayList<String>();
+    byte[] end = bytes("k%05d".formatted(first + 20));
+    try (KvStore.Cursor cursor = reader.cursor(Space.LIVE, bytes("k%05d".formatted(first)), end)) {
+      while (cursor.next()) {
+        rows.add(new String(cursor.key(), UTF_8) + new String(cursor.value(), UTF_8));
+      }
+    }
+    return rows;
+  }
+
+  @Test
+  void cachedWalk_refusesToPassManyDeletedRows() {
+    RocksStore store = open();
+    KvStore.Batch batch = store.newBatch();
+    for (int i = 0; i < 2_000; i++) {
+      batch.delete(Space.LIVE, bytes("k00000" + i));
+    }
+    store.write(batch);
+    try (KvStore.Snapshot snapshot = store.snapshot()) {
+      assertThatThrownBy(() -> twentyFrom(0, snapshot.cached()))
+          .isInstanceOf(WouldWaitException.class);
+      assertThat(twentyFrom(0, snapshot)).isEmpty();
+    }
     store.close();
   }
 

@@ -1,5 +1,6 @@
 package io.kvorum.node.core.kv.read;
 
+import io.kvorum.node.core.invariant.Invariant;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.core.kv.store.Rows;
@@ -56,6 +57,11 @@ final class MeteredSnapshot implements KvStore.Snapshot {
   @Override
   public KvStore.Cursor cursor(Space space, byte[] from, byte @Nullable [] to) {
     return new MeteredCursor(snapshot.cursor(space, from, to));
+  }
+
+  @Override
+  public KvStore.Snapshot cached() {
+    throw Invariant.unreachable("a snapshot is restricted to the cache before it is metered");
   }
 
   @Override

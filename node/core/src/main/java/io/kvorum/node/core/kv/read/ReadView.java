@@ -191,13 +191,19 @@ public final class ReadView implements AutoCloseable {
     }
   }
 
+  /// Returns this view for a thread that must not wait; see [KvStore.Snapshot#cached]. Do not
+  /// retain or close the result.
+  public ReadView cached() {
+    return through(snapshot.cached());
+  }
+
   private MeteredSnapshot meter() {
     return new MeteredSnapshot(snapshot, keys(), bytesInUse());
   }
 
-  /// Returns this view with metered reads. Do not close the result.
-  private ReadView through(MeteredSnapshot meter) {
-    return new ReadView(meter, state, facts, present.counts());
+  /// Returns this view with its reads going through a wrapper. Do not close the result.
+  private ReadView through(KvStore.Snapshot wrapper) {
+    return new ReadView(wrapper, state, facts, present.counts());
   }
 
   private Keyspace keysAt(long asked) {

@@ -106,6 +106,10 @@ public interface KvStore {
     /// Retains the snapshot once more, unless it is already released. Each success needs a `close`.
     boolean maybeRetain();
 
+    /// Returns this snapshot for a thread that must not wait. A read of it throws
+    /// [WouldWaitException] instead of going to the disk. Do not retain or close the result.
+    Snapshot cached();
+
     @Override
     void close();
   }
