@@ -39,8 +39,8 @@ final class KubernetesTrial {
 
   TrialResult run() {
     try {
-      return CompletableFuture.supplyAsync(traffic::watch, loop)
-          .thenCompose(created -> created)
+      return CompletableFuture.completedFuture(traffic)
+          .thenComposeAsync(KubernetesTraffic::watch, loop)
           .thenComposeAsync(_ -> begin(), loop)
           .get(plan.duration().plus(plan.patience()).toSeconds() + SPARE_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {

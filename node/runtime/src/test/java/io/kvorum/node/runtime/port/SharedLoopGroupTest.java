@@ -24,7 +24,9 @@ final class SharedLoopGroupTest {
       assertThat(first).allMatch(channel -> channel.eventLoop().equals(group.shared()));
       assertThat((Object) connect(group).eventLoop()).isNotSameAs(group.shared());
 
-      group.shared().submit(() -> first.getFirst().close()).get();
+      first.getFirst().close().sync();
+      // The place is free once the loop has told the listeners.
+      group.shared().submit(() -> {}).sync();
       assertThat((Object) connect(group).eventLoop()).isSameAs(group.shared());
       assertThat((Object) connect(group).eventLoop()).isNotSameAs(group.shared());
     } finally {

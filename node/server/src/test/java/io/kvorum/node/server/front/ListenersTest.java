@@ -35,7 +35,7 @@ final class ListenersTest {
   @Test
   void clientThatConnectsWhileTheMemberStarts_isServed() throws IOException {
     try (var client = new Socket();
-        var _ =
+        FrontFixture _ =
             new FrontFixture("http") {
               @Override
               void prepare(String address) throws IOException {
