@@ -7,7 +7,6 @@ import io.kvorum.bench.compare.ComparisonConfig;
 import io.kvorum.bench.compare.ComparisonResults;
 import io.kvorum.bench.compare.ComparisonRun;
 import io.kvorum.bench.compare.ComparisonTable;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -16,7 +15,6 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Visibility;
 import picocli.CommandLine.Mixin;
@@ -49,13 +47,7 @@ public final class CompareCommand implements Callable<Integer> {
 
   private static final long FULL_KEYS = 10_000_000;
 
-  @Option(
-      names = "--systems",
-      split = ",",
-      paramLabel = "SYSTEM",
-      defaultValue = "etcd,kvorum",
-      description = "etcd, kvorum or NAME=PROGRAM. The first is the baseline.")
-  List<String> systems = List.of();
+  @Mixin SystemsOptions systems = new SystemsOptions();
 
   @Option(names = "--tls", description = "Use TLS with certificates for clients and peers.")
   boolean tls;
@@ -122,7 +114,7 @@ public final class CompareCommand implements Callable<Integer> {
       names = "--settle",
       paramLabel = "SECONDS",
       description = "Warm-up load on each new cluster; 0 measures servers right after their start.")
-  double settleSeconds = 12;
+  double settleSeconds = 40;
 
   @Option(
       names = "--warm-up",
@@ -166,9 +158,6 @@ public final class CompareCommand implements Callable<Integer> {
   @Option(names = "--quota-backend-bytes", description = "Storage quota of every member.")
   long quotaBytes = 8_589_934_592L;
 
-  @Option(names = "--dir", description = "Directory for the clusters' data. Default: target/bench.")
-  @Nullable Path folder;
-
   @Mixin WriteOutOption output = new WriteOutOption();
 
   @Override
@@ -189,10 +178,7 @@ public final class CompareCommand implements Callable<Integer> {
       throw new IllegalArgumentException("--settle and --pause must not be negative");
     }
     List<SystemUnderTest> contenders =
-        systems.stream()
-            .map(SystemUnderTest::parse)
-            .map(each -> tls ? each.withTls() : each)
-            .toList();
+        systems.parse().stream().map(each -> tls ? each.withTls() : each).toList();
     var settings =
         new ComparisonConfig(
             contenders,
@@ -215,10 +201,10 @@ public final class CompareCommand implements Callable<Integer> {
             watchers,
             returningClients,
             quotaBytes,
-            dataFolder(folder));
+            systems.dataFolder());
     ComparisonResults results = new ComparisonRun(settings).run();
     output.print(() -> ComparisonTable.text(results), () -> ComparisonTable.json(results));
-    return 0;
+    return results.failures().isEmpty() ? 0 : 1;
   }
 
   private Set<ComparisonConfig.Kind> kinds() {
@@ -246,12 +232,6 @@ public final class CompareCommand implements Callable<Integer> {
 
   private static String text(ComparisonConfig.Kind kind) {
     return kind.name().toLowerCase(Locale.ROOT).replace('_', '-');
-  }
-
-  static Path dataFolder(@Nullable Path given) {
-    return given != null
-        ? given.toAbsolutePath()
-        : SystemUnderTest.projectRoot().resolve("target/bench");
   }
 
   static Duration duration(double seconds) {

@@ -1,14 +1,11 @@
 package io.kvorum.bench.cli;
 
-import io.kvorum.bench.cluster.SystemUnderTest;
 import io.kvorum.bench.kubernetes.KubernetesRun;
 import io.kvorum.bench.kubernetes.KubernetesTable;
 import io.kvorum.bench.load.LoadEndpoint;
 import io.kvorum.bench.load.SecurityOptions;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Visibility;
 import picocli.CommandLine.Mixin;
@@ -47,16 +44,7 @@ public final class KubernetesCommand implements Callable<Integer> {
   @Option(names = "--warm-up", paramLabel = "SECONDS", description = "Load before the first trial.")
   double warmUpSeconds = 120;
 
-  @Option(
-      names = "--systems",
-      split = ",",
-      paramLabel = "SYSTEM",
-      defaultValue = "etcd,kvorum",
-      description = "etcd, kvorum or NAME=PROGRAM. The first is the baseline.")
-  List<String> systems = List.of();
-
-  @Option(names = "--dir", description = "Directory for the clusters' data. Default: target/bench.")
-  @Nullable Path folder;
+  @Mixin SystemsOptions systems = new SystemsOptions();
 
   @Option(
       names = "--endpoints",
@@ -80,9 +68,7 @@ public final class KubernetesCommand implements Callable<Integer> {
             CompareCommand.duration(durationSeconds));
     KubernetesTable table =
         endpoints.isEmpty()
-            ? run.onSystems(
-                systems.stream().map(SystemUnderTest::parse).toList(),
-                CompareCommand.dataFolder(folder))
+            ? run.onSystems(systems.parse(), systems.dataFolder())
             : run.onEndpoints(endpoints.stream().map(LoadEndpoint::parse).toList(), security);
     output.print(table::text, table::json);
     return table.isSound() ? 0 : 1;

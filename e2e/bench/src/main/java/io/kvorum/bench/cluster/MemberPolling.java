@@ -37,7 +37,9 @@ final class MemberPolling {
         } catch (StatusRuntimeException e) {
           if (System.nanoTime() > deadline) {
             throw new IllegalStateException(
-                "no answer from %s: %s".formatted(member.endpoint(), e.getStatus()), e);
+                "no answer from %s: %s; its log ends with:%n%s"
+                    .formatted(member.endpoint(), e.getStatus(), member.logTail()),
+                e);
           }
         }
       } else if (System.nanoTime() > deadline) {

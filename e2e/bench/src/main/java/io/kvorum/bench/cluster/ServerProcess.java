@@ -84,7 +84,7 @@ public final class ServerProcess {
     }
   }
 
-  private String logTail() {
+  String logTail() {
     try {
       List<String> lines = Files.readAllLines(log);
       return String.join(

@@ -6,6 +6,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SequencedMap;
 
 /// The measurements of all cases, systems and rounds, in the order first measured.
@@ -16,6 +17,11 @@ public final class ComparisonResults {
 
     static Contender of(SystemUnderTest system) {
       return new Contender(system.name(), system.version(), system.tls());
+    }
+
+    /// Targets apply to Kvorum alone, not to a second release of etcd.
+    boolean hasTargets() {
+      return version.startsWith("Kvorum");
     }
 
     @Override
@@ -41,6 +47,7 @@ public final class ComparisonResults {
   private final List<Contender> contenders;
   private final SequencedMap<BenchCase, Map<BenchMetric, List<List<Double>>>> values =
       new LinkedHashMap<>();
+  private final List<String> failures = new ArrayList<>();
 
   ComparisonResults(List<Contender> contenders) {
     this.contenders = contenders;
@@ -63,6 +70,27 @@ public final class ComparisonResults {
                 .computeIfAbsent(figure, _ -> contenders.stream().map(_ -> empty()).toList())
                 .get(contender)
                 .add(value));
+  }
+
+  void addFailure(String description) {
+    failures.add(description);
+  }
+
+  /// The scenarios that ended early, each with its system and the reason.
+  public List<String> failures() {
+    return List.copyOf(failures);
+  }
+
+  /// The target that a system's median is held against. There is none while the median, or the
+  /// baseline that the target needs, is missing.
+  Optional<PerformanceTarget> target(BenchCase what, BenchMetric figure, int contender) {
+    if (contender == 0
+        || !contenders.get(contender).hasTargets()
+        || rounds(what, figure, contender).isEmpty()) {
+      return Optional.empty();
+    }
+    return PerformanceTarget.of(what, figure)
+        .filter(target -> target.absolute() || base(what, figure) != 0);
   }
 
   private static List<Double> empty() {

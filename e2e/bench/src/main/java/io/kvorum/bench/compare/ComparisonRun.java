@@ -1,9 +1,11 @@
 package io.kvorum.bench.compare;
 
+import io.grpc.StatusRuntimeException;
 import io.kvorum.bench.cluster.BenchCluster;
 import io.kvorum.bench.cluster.SystemUnderTest;
 import io.kvorum.bench.load.LoadPlan;
 import io.kvorum.bench.load.ProgressLine;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,7 +15,8 @@ import java.util.function.LongSupplier;
 
 /// Runs each scenario on every system in turn, on new clusters. The order alternates between
 /// rounds, so a drift in machine speed affects all systems alike. The first round always completes;
-/// later rounds skip what exceeds the time budget.
+/// later rounds skip what exceeds the time budget. A scenario that fails is noted in the results,
+/// and the others go on.
 public final class ComparisonRun {
 
   private static final int WARM_UP_MEMBERS = 1;
@@ -72,7 +75,15 @@ public final class ComparisonRun {
         "round %d of %d: %s, members: %d: %s"
             .formatted(
                 round + 1, settings.rounds(), program.name(), scenario.members(), scenario.name()));
-    scenario.run(new BenchScenario.Run(program, contender, settings, results));
+    try {
+      scenario.run(new BenchScenario.Run(program, contender, settings, results));
+    } catch (IllegalStateException | StatusRuntimeException | UncheckedIOException e) {
+      String failure =
+          "%s, members: %d: %s: %s"
+              .formatted(program.name(), scenario.members(), scenario.name(), e.getMessage());
+      say("failed: " + failure);
+      results.addFailure(failure);
+    }
   }
 
   private List<BenchScenario> scenarios() {

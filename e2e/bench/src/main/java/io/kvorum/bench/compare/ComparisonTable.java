@@ -30,7 +30,9 @@ public final class ComparisonTable {
     for (BenchCase what : results.cases()) {
       table.append(what);
     }
-    return table.text.append(table.summary()).toString();
+    table.text.append(table.summary());
+    results.failures().forEach(failure -> table.text.append("\nFAILED  " + failure + "\n"));
+    return table.text.toString();
   }
 
   private void append(BenchCase what) {
@@ -54,7 +56,6 @@ public final class ComparisonTable {
 
   private void append(BenchCase what, BenchMetric figure) {
     var line = new StringBuilder("  %-46s".formatted(figure.text()));
-    Optional<PerformanceTarget> target = PerformanceTarget.of(what, figure);
     var marks = new ArrayList<String>();
     for (int i = 0; i < results.contenders().size(); i++) {
       double median = results.median(what, figure, i);
@@ -69,11 +70,13 @@ public final class ComparisonTable {
                     comparable ? times(median / base) : "-",
                     comparable ? ratiosOfRounds(what, figure, i) : ""));
       }
-      if (i > 0 && measured && target.isPresent()) {
+      Optional<PerformanceTarget> target = results.target(what, figure, i);
+      if (target.isPresent()) {
         marks.add(judge(what, figure, target.get(), i, median, base));
       }
     }
-    target.ifPresent(t -> line.append("  %-8s %s".formatted(t, String.join(" ", marks))));
+    PerformanceTarget.of(what, figure)
+        .ifPresent(t -> line.append("  %-8s %s".formatted(t, String.join(" ", marks))));
     text.append(line.toString().stripTrailing()).append('\n');
   }
 
@@ -144,6 +147,7 @@ public final class ComparisonTable {
         put(figures.putObject(figure.text()), results, what, figure);
       }
     }
+    results.failures().forEach(json.putArray("failures")::add);
     return json;
   }
 
@@ -152,13 +156,17 @@ public final class ComparisonTable {
     double base = results.base(what, figure);
     for (int i = 0; i < results.contenders().size(); i++) {
       ObjectNode system = node.putObject(results.contenders().get(i));
+      if (results.rounds(what, figure, i).isEmpty()) {
+        continue;
+      }
       double median = results.median(what, figure, i);
       system.put("median", median);
       ArrayNode rounds = system.putArray("rounds");
       results.rounds(what, figure, i).forEach(rounds::add);
       if (i > 0 && base != 0) {
         system.put("ratio", median / base);
-        PerformanceTarget.of(what, figure)
+        results
+            .target(what, figure, i)
             .ifPresent(target ->
                 system
                     .put("target", target.toString())

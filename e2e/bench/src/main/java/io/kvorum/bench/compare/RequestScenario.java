@@ -10,6 +10,7 @@ import io.kvorum.bench.load.LoadResult;
 import io.kvorum.bench.load.RequestTemplate;
 import io.kvorum.bench.load.UnaryWorkload;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /// Measures puts, reads and transactions against the leader of a warmed-up cluster.
@@ -25,6 +26,9 @@ record RequestScenario(int members) implements BenchScenario {
 
   /// Half reads and half puts, to warm up both code paths.
   private static final double SETTLING_READ_RATIO = 0.5;
+
+  /// A single client's requests take other paths through a member than large batches do.
+  private static final List<Integer> SETTLING_CLIENTS = List.of(PRELOAD_CLIENTS, 1);
 
   @Override
   public String name() {
@@ -147,7 +151,10 @@ record RequestScenario(int members) implements BenchScenario {
     try (var connections = cluster.connectToLeader(PRELOAD_CONNECTIONS)) {
       RequestTemplate reads = RequestTemplate.range(settings.keys(), false);
       var work = UnaryWorkload.mixed(connections, reads, puts(settings), SETTLING_READ_RATIO);
-      new Load(connections.loop(), LoadPlan.during(PRELOAD_CLIENTS, settle), work).run();
+      for (int clients : SETTLING_CLIENTS) {
+        var plan = LoadPlan.during(clients, settle.dividedBy(SETTLING_CLIENTS.size()));
+        new Load(connections.loop(), plan, work).run();
+      }
     }
     cluster.awaitRest();
   }

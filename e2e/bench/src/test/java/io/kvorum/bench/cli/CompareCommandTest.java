@@ -45,6 +45,10 @@ class CompareCommandTest {
   @TempDir Path folder;
 
   private JsonNode compare(String... arguments) throws Exception {
+    return compare(0, arguments);
+  }
+
+  private JsonNode compare(int exitCode, String... arguments) throws Exception {
     Program.needs("etcd", "etcdctl");
     LibraryLogging.quiet();
     var all = new ArrayList<>(SHORT);
@@ -58,7 +62,7 @@ class CompareCommandTest {
           new CommandLine(new CompareCommand())
               .setCaseInsensitiveEnumValuesAllowed(true)
               .execute(all.toArray(String[]::new));
-      assertThat(code).isZero();
+      assertThat(code).isEqualTo(exitCode);
     } finally {
       System.setOut(out);
     }
@@ -119,6 +123,14 @@ class CompareCommandTest {
     assertThat(results.at("/cases/1/figures/seconds/kvorum/ratio").asDouble()).isPositive();
     assertThat(results.at("/systems/0/version").asText()).startsWith("etcd 3.");
     assertThat(results.at("/systems/1/version").asText()).startsWith("Kvorum ");
+  }
+
+  @Test
+  void aSystemThatFailsLeavesTheResultsOfTheOthers() throws Exception {
+    JsonNode results = compare(1, "--systems=broken=false,etcd", "--members=1", "--cases=put");
+    assertThat(results.at("/failures/0").asText())
+        .startsWith("broken, members: 1: requests: a member exited with code 1");
+    assertThat(results.at("/cases/0/figures").get("req/s").get("etcd").get("rounds")).hasSize(1);
   }
 
   @Test

@@ -1,0 +1,32 @@
+package io.kvorum.bench.cli;
+
+import io.kvorum.bench.cluster.SystemUnderTest;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/// The options of the commands that start clusters of their own.
+final class SystemsOptions {
+
+  @Option(
+      names = "--systems",
+      split = ",",
+      paramLabel = "SYSTEM",
+      defaultValue = "etcd,kvorum",
+      description = "etcd, kvorum or NAME=PROGRAM. The first is the baseline.")
+  List<String> systems = List.of();
+
+  @Option(names = "--dir", description = "Directory for the clusters' data. Default: target/bench.")
+  @Nullable Path folder;
+
+  List<SystemUnderTest> parse() {
+    return systems.stream().map(SystemUnderTest::parse).toList();
+  }
+
+  Path dataFolder() {
+    return folder != null
+        ? folder.toAbsolutePath()
+        : SystemUnderTest.projectRoot().resolve("target/bench");
+  }
+}
