@@ -19,6 +19,8 @@ import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.AsciiString;
+import io.netty.util.concurrent.EventExecutor;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Limits the event loop time that an HTTP/2 connection can use.
@@ -43,6 +45,7 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
 
   private static final int HEADER_BYTES = 64;
 
+  private final Function<EventExecutor, LoopRounds> rounds;
   private final Http2Connection connection;
 
   /// The stream property that releases its charge.
@@ -52,8 +55,10 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
   private long windowNanos;
   private int settingsInWindow;
 
-  private FrameLimits(GrpcHttp2ConnectionHandler handler) {
+  private FrameLimits(
+      GrpcHttp2ConnectionHandler handler, Function<EventExecutor, LoopRounds> rounds) {
     super(handler.decoder().frameListener());
+    this.rounds = rounds;
     connection = handler.connection();
     refund = connection.newKey();
     connection.addListener(
@@ -76,8 +81,11 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
   }
 
   /// Applies the limits to a new connection.
-  static void install(GrpcHttp2ConnectionHandler handler) {
-    handler.decoder().frameListener(new FrameLimits(handler));
+  ///
+  /// @param rounds finds the rounds in which the connection takes its turns on an event loop
+  static void install(
+      GrpcHttp2ConnectionHandler handler, Function<EventExecutor, LoopRounds> rounds) {
+    handler.decoder().frameListener(new FrameLimits(handler, rounds));
   }
 
   /// Returns the credentials for a gRPC-only port with these limits.
@@ -102,7 +110,8 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
           @Override
           public ChannelHandler newHandler(GrpcHttp2ConnectionHandler handler) {
             MessageLengths.install(handler, maxMessageBytes, endless);
-            install(handler);
+            // Heartbeats must not queue behind clients.
+            install(handler, LoopRounds::new);
             return tls != null && plain
                 ? new PlainOrTls(handler, usual)
                 : usual.newHandler(handler);
@@ -157,7 +166,9 @@ public final class FrameLimits extends Http2FrameListenerDecorator {
       throws Http2Exception {
     if (!begun) {
       begun = true;
-      ctx.pipeline().addBefore(ctx.name(), null, new TimeSlices(System::nanoTime));
+      ctx.pipeline()
+          .addBefore(
+              ctx.name(), null, new TimeSlices(System::nanoTime, rounds.apply(ctx.executor())));
       ctx.pipeline().addLast(ConnectionMemory.of(ctx.channel()));
     }
     long now = System.nanoTime();

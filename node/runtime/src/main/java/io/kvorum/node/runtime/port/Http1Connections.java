@@ -58,7 +58,7 @@ final class Http1Connections {
                   .setHeadersFactory(StrictFraming.FACTORY)),
           new FlowControlHandler(),
           ConnectionMemory.of(ctx.channel()),
-          new Http1Handler(pages, deadline)
+          new Http1Handler(pages, deadline, LoopRounds.ofClients(ctx.executor()))
         }) {
       pipeline.addAfter(last, null, next);
       last = pipeline.context(next).name();

@@ -41,6 +41,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
 
   private final HttpPages pages;
   private final RequestDeadline deadline;
+  private final LoopRounds rounds;
 
   /// The current request.
   private @Nullable Http1Exchange exchange;
@@ -64,7 +65,11 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
   /// Whether a requested message has not arrived yet.
   private boolean awaiting;
 
-  Http1Handler(HttpPages pages, RequestDeadline deadline) {
+  /// Whether a message has arrived and is queued for a later round.
+  private boolean queued;
+
+  Http1Handler(HttpPages pages, RequestDeadline deadline, LoopRounds rounds) {
+    this.rounds = rounds;
     this.pages = pages;
     this.deadline = deadline;
   }
@@ -94,6 +99,10 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
 
   private void ask(ChannelHandlerContext ctx) {
     readScheduled = false;
+    if (queued) {
+      // That message answers this request.
+      return;
+    }
     awaiting = true;
     ctx.read();
     if (inputEnded && awaiting) {
@@ -122,6 +131,37 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     awaiting = false;
+    if (rounds.isRoundOver()) {
+      queued = true;
+      rounds.enqueue(() -> takeQueuedTurn(ctx, message));
+    } else {
+      takeTurn(ctx, message);
+    }
+  }
+
+  private void takeQueuedTurn(ChannelHandlerContext ctx, Object message) {
+    queued = false;
+    if (!ctx.channel().isActive()) {
+      ReferenceCountUtil.release(message);
+      return;
+    }
+    try {
+      takeTurn(ctx, message);
+    } catch (RuntimeException failure) {
+      exceptionCaught(ctx, failure);
+    }
+  }
+
+  private void takeTurn(ChannelHandlerContext ctx, Object message) {
+    long began = System.nanoTime();
+    try {
+      dispatch(ctx, message);
+    } finally {
+      rounds.charge(System.nanoTime() - began);
+    }
+  }
+
+  private void dispatch(ChannelHandlerContext ctx, Object message) {
     if (socket != null) {
       try {
         socket.receive(message);

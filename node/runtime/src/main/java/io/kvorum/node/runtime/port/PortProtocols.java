@@ -107,7 +107,7 @@ final class PortProtocols {
       if (pages != null) {
         Http2Pages.install(grpcHandler, pages, exchanges);
       }
-      FrameLimits.install(grpcHandler);
+      FrameLimits.install(grpcHandler, LoopRounds::ofClients);
       return new Decision(grpcHandler, tls != null && !plain);
     }
 

@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import java.util.ArrayDeque;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /// Gives a connection about a millisecond of its event loop at a time. Further input waits here,
@@ -21,20 +20,27 @@ final class TimeSlices extends ChannelDuplexHandler {
   private static final int MAX_PIECE_BYTES = 64 * 1024;
 
   private final LongSupplier nanos;
+  private final LoopRounds rounds;
   private final ArrayDeque<ByteBuf> waiting = new ArrayDeque<>();
   private int pieceBytes = 4 * 1024;
 
   /// Whether the next turn is scheduled.
   private boolean resting;
 
-  TimeSlices(LongSupplier nanos) {
+  TimeSlices(LongSupplier nanos, LoopRounds rounds) {
+    this.rounds = rounds;
     this.nanos = nanos;
   }
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     waiting.add((ByteBuf) message);
-    if (!resting) {
+    if (resting) {
+      return;
+    }
+    if (rounds.isRoundOver()) {
+      rest(ctx);
+    } else {
       takeTurn(ctx);
     }
   }
@@ -52,6 +58,7 @@ final class TimeSlices extends ChannelDuplexHandler {
       }
       spent = now;
     }
+    rounds.charge(spent);
     if (!waiting.isEmpty()) {
       rest(ctx);
     }
@@ -67,8 +74,7 @@ final class TimeSlices extends ChannelDuplexHandler {
   private void rest(ChannelHandlerContext ctx) {
     resting = true;
     ctx.channel().config().setAutoRead(false);
-    // A scheduled task runs after the loop's I/O. A plain task would run before it.
-    var _ = ctx.executor().schedule(() -> goOn(ctx), 0, TimeUnit.NANOSECONDS);
+    rounds.enqueue(() -> goOn(ctx));
   }
 
   private void goOn(ChannelHandlerContext ctx) {

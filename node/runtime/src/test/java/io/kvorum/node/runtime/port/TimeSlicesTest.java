@@ -18,9 +18,12 @@ final class TimeSlicesTest {
   private final AtomicLong clock = new AtomicLong();
   private long read;
 
+  private final EmbeddedChannel loop = new EmbeddedChannel();
+  private final LoopRounds rounds = new LoopRounds(loop.eventLoop());
+
   private EmbeddedChannel connection(long nanosPerByte) {
     return new EmbeddedChannel(
-        new TimeSlices(clock::get),
+        new TimeSlices(clock::get, rounds),
         new ChannelInboundHandlerAdapter() {
           @Override
           public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -41,13 +44,26 @@ final class TimeSlicesTest {
     assertThat(connection.config().isAutoRead()).as("more is read").isFalse();
     while (read < SENT_BYTES) {
       long before = clock.get();
-      connection.runScheduledPendingTasks();
+      loop.runScheduledPendingTasks();
       assertThat(clock.get()).isGreaterThan(before);
       longest = read > SENT_BYTES / 2 ? Math.max(longest, clock.get() - before) : 0;
     }
     assertThat(longest)
         .isLessThanOrEqualTo(TimeSlices.TURN_NANOS + TimeSlices.MIN_PIECE_BYTES * 4 * nanosPerByte);
     assertThat(connection.config().isAutoRead()).isTrue();
+  }
+
+  @Test
+  void requestsThatEachFillARound_leaveTheLoopToOthersInBetween() {
+    int connections = 20;
+    for (int i = 0; i < connections; i++) {
+      var _ = connection(LoopRounds.ROUND_NANOS).writeOneInbound(Unpooled.buffer().writeByte(0));
+    }
+
+    for (int served = 1; served <= connections; served++) {
+      assertThat(read).isEqualTo(served);
+      loop.runScheduledPendingTasks();
+    }
   }
 
   @Test
@@ -64,7 +80,7 @@ final class TimeSlicesTest {
     ByteBuf sent = Unpooled.wrappedBuffer(new byte[SENT_BYTES]);
     var _ = connection.writeOneInbound(sent);
     var _ = connection.close();
-    connection.runScheduledPendingTasks();
+    loop.runScheduledPendingTasks();
     assertThat(read).isLessThan(SENT_BYTES);
     assertThat(sent.refCnt()).isZero();
   }

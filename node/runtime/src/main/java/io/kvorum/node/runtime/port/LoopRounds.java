@@ -1,0 +1,75 @@
+package io.kvorum.node.runtime.port;
+
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.FastThreadLocal;
+import java.util.ArrayDeque;
+import java.util.concurrent.TimeUnit;
+
+/// Limits how long connections together keep an event loop from its timers and its other sockets.
+///
+/// [TimeSlices] cannot cut a request in two, and parsing a large one takes a tenth of a second or
+/// more. A few of them in a row would delay Raft's heartbeats until another member is elected. So
+/// connections take their turns in rounds. When a round's time is used up, the others queue for the
+/// next one, and the loop does its other work in between.
+///
+/// It belongs to its event loop.
+final class LoopRounds {
+
+  /// Half of a heartbeat interval. A round ends with the turn that exceeds it.
+  static final long ROUND_NANOS = 50_000_000;
+
+  private static final FastThreadLocal<LoopRounds> OF_CLIENTS = new FastThreadLocal<>();
+
+  private final EventExecutor loop;
+  private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
+  private long spentNanos;
+  private boolean scheduled;
+
+  LoopRounds(EventExecutor loop) {
+    this.loop = loop;
+  }
+
+  /// The rounds that all clients on the calling thread's loop share.
+  static LoopRounds ofClients(EventExecutor loop) {
+    if (!OF_CLIENTS.isSet()) {
+      OF_CLIENTS.set(new LoopRounds(loop));
+    }
+    return OF_CLIENTS.get();
+  }
+
+  /// Whether a connection must queue for its turn.
+  boolean isRoundOver() {
+    return spentNanos >= ROUND_NANOS;
+  }
+
+  /// Counts the length of a turn.
+  void charge(long nanos) {
+    spentNanos += nanos;
+  }
+
+  /// Queues a turn for a later round.
+  void enqueue(Runnable turn) {
+    queue.add(turn);
+    scheduleRound();
+  }
+
+  private void scheduleRound() {
+    if (!scheduled && !queue.isEmpty()) {
+      scheduled = true;
+      // A scheduled task runs after the loop's I/O. A plain task would run before it.
+      var _ = loop.schedule(this::runRound, 0, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  private void runRound() {
+    scheduled = false;
+    spentNanos = 0;
+    try {
+      for (int left = queue.size(); left > 0 && !isRoundOver(); left--) {
+        queue.remove().run();
+      }
+    } finally {
+      scheduleRound();
+    }
+  }
+}
