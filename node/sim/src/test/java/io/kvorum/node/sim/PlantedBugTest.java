@@ -17,11 +17,11 @@ class PlantedBugTest {
   private static final Map<PlantedBug, Integer> LAST_FOUND_BY =
       Map.of(
           PlantedBug.FORGETS_VOTE,
-          199,
+          189,
           PlantedBug.RENEWS_LEASES_WITHOUT_LEADING,
           39,
           PlantedBug.LEAVES_SNAPSHOT_VOLATILE,
-          23);
+          14);
 
   @ParameterizedTest
   @EnumSource(mode = Mode.EXCLUDE, names = "NONE")
