@@ -193,7 +193,8 @@ public final class BenchCluster implements AutoCloseable {
     }
   }
 
-  /// Adds a member and starts it.
+  /// Adds a member and starts it. A client writes meanwhile: in an idle cluster, a member of etcd
+  /// 3.6 that joins by a snapshot never begins to serve.
   ///
   /// @return the seconds until it has applied everything the leader had when it was added
   public double addMember() {
@@ -205,11 +206,13 @@ public final class BenchCluster implements AutoCloseable {
     peers.add(peer);
     launch(number, "existing");
     ServerProcess added = members.get(number);
-    while (polling.await(added, BenchCluster::askStatus).getRaftAppliedIndex() < wanted) {
-      if (System.nanoTime() - begun > CATCH_UP_NANOS) {
-        throw new IllegalStateException("the added member did not catch up in time");
+    try (var _ = new Trickle(polling.open(leader), BenchCluster::put)) {
+      while (polling.await(added, BenchCluster::askStatus).getRaftAppliedIndex() < wanted) {
+        if (System.nanoTime() - begun > CATCH_UP_NANOS) {
+          throw new IllegalStateException("the added member did not catch up in time");
+        }
+        LockSupport.parkNanos(POLL_NANOS);
       }
-      LockSupport.parkNanos(POLL_NANOS);
     }
     double seconds = (System.nanoTime() - begun) / 1e9;
     if (count(added.endpoint()) != count(leader)) {

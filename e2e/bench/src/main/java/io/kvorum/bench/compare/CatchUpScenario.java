@@ -25,7 +25,7 @@ record CatchUpScenario(long keys) implements BenchScenario {
   public void run(Run run) {
     try (BenchCluster cluster = run.start(MEMBERS)) {
       ComparisonRun.say("  loading %,d keys".formatted(keys));
-      RequestScenario.fill(cluster, run.settings(), keys);
+      var _ = LargeStoreScenario.fill(cluster, run.settings(), keys);
       double seconds = cluster.addMember();
       run.add(
           new BenchCase(MEMBERS, NAME),

@@ -129,7 +129,7 @@ public final class ComparisonRun {
     SystemUnderTest first = settings.contenders().getFirst();
     try (var cluster =
         new BenchCluster(first, WARM_UP_MEMBERS, settings.folder(), settings.quotaBytes())) {
-      RequestScenario.fill(cluster, settings, settings.keySpace());
+      RequestScenario.fill(cluster, settings);
       RequestScenario.settle(cluster, settings);
       if (settings.has(ComparisonConfig.Kind.RETURN)) {
         var _ = ReturnScenario.measure(cluster, settings);

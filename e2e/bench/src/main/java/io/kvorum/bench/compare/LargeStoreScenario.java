@@ -46,7 +46,7 @@ record LargeStoreScenario(long keys) implements BenchScenario {
   public void run(Run run) {
     ComparisonConfig settings = run.settings();
     try (BenchCluster cluster = run.start(1)) {
-      load(run, cluster, settings);
+      run.add(new BenchCase(1, named(LOAD)), fill(cluster, settings, keys));
       add(run, PAGES, pages(cluster, settings), cluster);
       add(run, SNAPSHOT, cluster.saveSnapshot(), cluster);
       cluster.member(0).stop();
@@ -56,7 +56,9 @@ record LargeStoreScenario(long keys) implements BenchScenario {
     }
   }
 
-  private void load(Run run, BenchCluster cluster, ComparisonConfig settings) {
+  /// Puts each key once, and returns the figures of that load.
+  static ComparisonResults.Measurement fill(
+      BenchCluster cluster, ComparisonConfig settings, long keys) {
     try (var connections = cluster.connectToLeader(CONNECTIONS)) {
       var meter = new ResourceMeter(cluster);
       var puts =
@@ -67,9 +69,7 @@ record LargeStoreScenario(long keys) implements BenchScenario {
         outcome = load.run();
       }
       RequestScenario.checkAll(outcome);
-      run.add(
-          new BenchCase(1, named(LOAD)),
-          meter.read(outcome).with(BenchMetric.SECONDS, outcome.seconds()));
+      return meter.read(outcome).with(BenchMetric.SECONDS, outcome.seconds());
     }
   }
 

@@ -39,7 +39,7 @@ record RequestScenario(int members) implements BenchScenario {
   public void run(Run run) {
     ComparisonConfig settings = run.settings();
     try (BenchCluster cluster = run.start(members)) {
-      fill(cluster, settings, settings.keySpace());
+      fill(cluster, settings);
       settle(cluster, settings);
       if (settings.has(ComparisonConfig.Kind.PUT)) {
         for (int clients : settings.clients()) {
@@ -125,8 +125,9 @@ record RequestScenario(int members) implements BenchScenario {
     return cluster.connectToLeader(Math.max(1, clients / settings.clientsPerConnection()));
   }
 
-  /// Puts each key of a key space once.
-  static void fill(BenchCluster cluster, ComparisonConfig settings, long keySpace) {
+  /// Puts each key of the key space once.
+  static void fill(BenchCluster cluster, ComparisonConfig settings) {
+    long keySpace = settings.keySpace();
     var keys = new LoadKeys(settings.keySize(), keySpace, true);
     try (var connections = cluster.connectToLeader(PRELOAD_CONNECTIONS)) {
       var plan = LoadPlan.of(PRELOAD_CLIENTS, keySpace);
