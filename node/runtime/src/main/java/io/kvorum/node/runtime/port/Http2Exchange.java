@@ -95,7 +95,7 @@ final class Http2Exchange implements HttpReply {
     if (last) {
       ended();
     } else {
-      handOn();
+      handOnInTurn();
     }
     return kept ? padding : bytes + padding;
   }
@@ -106,14 +106,29 @@ final class Http2Exchange implements HttpReply {
     if (answered) {
       cancelDeadline();
     }
-    if (page != null) {
-      var _ =
-          page.get()
-              .whenComplete((answer, failure) ->
-                  ctx.executor()
-                      .execute(() -> answer(failure == null ? answer : HttpAnswer.failed())));
+    Supplier<CompletableFuture<HttpAnswer>> source = page;
+    if (source != null) {
+      LoopRounds.ofClients(loop()).take(() -> answerPage(source));
     } else {
-      handOn();
+      handOnInTurn();
+    }
+  }
+
+  private void answerPage(Supplier<CompletableFuture<HttpAnswer>> source) {
+    if (stream() != null) {
+      var _ =
+          source
+              .get()
+              .whenComplete((answer, failure) ->
+                  loop().execute(() -> answer(failure == null ? answer : HttpAnswer.failed())));
+    }
+  }
+
+  /// Each stream takes its own turns, because one piece of a connection's input can complete
+  /// hundreds of costly requests.
+  private void handOnInTurn() {
+    if (wanted && (ended || !waiting.isEmpty())) {
+      LoopRounds.ofClients(loop()).take(this::handOn);
     }
   }
 
@@ -180,7 +195,7 @@ final class Http2Exchange implements HttpReply {
   @Override
   public void readMore() {
     wanted = true;
-    ctx.executor().execute(this::handOn);
+    ctx.executor().execute(this::handOnInTurn);
   }
 
   @Override

@@ -13,12 +13,13 @@ import java.util.concurrent.TimeUnit;
 /// next one, and the loop does its other work in between.
 ///
 /// It belongs to its event loop.
-final class LoopRounds {
+public final class LoopRounds {
 
   /// Half of a heartbeat interval. A round ends with the turn that exceeds it.
-  static final long ROUND_NANOS = 50_000_000;
+  public static final long ROUND_NANOS = 50_000_000;
 
   private static final FastThreadLocal<LoopRounds> OF_CLIENTS = new FastThreadLocal<>();
+  private static final FastThreadLocal<LoopRounds> OF_RESPONSES = new FastThreadLocal<>();
 
   private final EventExecutor loop;
   private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
@@ -30,11 +31,39 @@ final class LoopRounds {
   }
 
   /// The rounds that all clients on the calling thread's loop share.
-  static LoopRounds ofClients(EventExecutor loop) {
-    if (!OF_CLIENTS.isSet()) {
-      OF_CLIENTS.set(new LoopRounds(loop));
+  public static LoopRounds ofClients(EventExecutor loop) {
+    return of(OF_CLIENTS, loop);
+  }
+
+  /// The rounds in which the calling thread's loop writes answers and events. They are apart from
+  /// those of requests, so that a response does not queue behind a flood of them.
+  public static LoopRounds ofResponses(EventExecutor loop) {
+    return of(OF_RESPONSES, loop);
+  }
+
+  private static LoopRounds of(FastThreadLocal<LoopRounds> rounds, EventExecutor loop) {
+    if (!rounds.isSet()) {
+      rounds.set(new LoopRounds(loop));
     }
-    return OF_CLIENTS.get();
+    return rounds.get();
+  }
+
+  /// Runs a turn and counts its length: now, or in a later round if this one is over.
+  public void take(Runnable turn) {
+    if (isRoundOver()) {
+      enqueue(() -> runCharged(turn));
+    } else {
+      runCharged(turn);
+    }
+  }
+
+  private void runCharged(Runnable turn) {
+    long began = System.nanoTime();
+    try {
+      turn.run();
+    } finally {
+      charge(System.nanoTime() - began);
+    }
   }
 
   /// Whether a connection must queue for its turn.

@@ -10,7 +10,10 @@ import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.core.kv.store.WouldWaitException;
 import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Request;
+import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.runtime.rpc.ApiError;
+import io.netty.channel.EventLoop;
+import io.netty.util.internal.ThreadExecutorMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -77,9 +80,18 @@ public abstract class ViewRead<T> extends UnaryCall<T> {
   /// @param serializable whether the current local state is sufficient
   public void start(boolean serializable) {
     if (serializable || backend.readsAlone()) {
-      serve();
+      serveInTurn();
     } else {
       backend.submit(new Request.Read(this));
+    }
+  }
+
+  /// One piece of a connection's input can hold a thousand requests for a large value.
+  private void serveInTurn() {
+    if (ThreadExecutorMap.currentExecutor() instanceof EventLoop loop) {
+      LoopRounds.ofClients(loop).take(this::serve);
+    } else {
+      serve();
     }
   }
 

@@ -5,11 +5,11 @@ import io.kvorum.node.core.replica.Answer;
 import io.kvorum.node.core.replica.Answers;
 import io.kvorum.node.core.replica.Caller;
 import io.kvorum.node.core.replica.Replica;
+import io.kvorum.node.runtime.port.LoopRounds;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /// Collects the answers of one batch and delivers them with one task per event loop. Confined to
@@ -18,9 +18,9 @@ final class ResponseBatch implements Answers {
   /// A loop yields after this many answers, so that it writes them and detects slow clients.
   private static final int CALLS_PER_TURN = 128;
 
-  /// After this long, a loop also polls its sockets and runs its timers. Answering a read includes
-  /// the reading, and Raft may be on the same loop.
-  static final long MAX_BUSY_NANOS = 20_000_000;
+  /// It also yields after this long. Answering a read includes the reading, and Raft may be on the
+  /// same loop. [LoopRounds] limits the turns of all batches together.
+  private static final long TURN_NANOS = 20_000_000;
 
   private final BiConsumer<Replica.OwnRequest, Answer> ownAnswers;
   private final List<Group> groups = new ArrayList<>();
@@ -69,45 +69,44 @@ final class ResponseBatch implements Answers {
       if (!group.calls.isEmpty()) {
         List<PendingCall> calls = group.calls;
         group.calls = new ArrayList<>();
-        group.home.execute(() -> completeInTurns(group.home, calls, System.nanoTime()));
+        completeInTurns(group.home, calls);
       }
     }
   }
 
-  private static void completeInTurns(EventExecutor home, List<PendingCall> calls, long busySince) {
-    int now = Math.min(calls.size(), CALLS_PER_TURN);
-    try {
-      completeAll(calls.subList(0, now));
-    } finally {
-      if (now < calls.size()) {
-        goOnLater(home, calls.subList(now, calls.size()), busySince);
-      }
-    }
-  }
-
-  private static void goOnLater(EventExecutor home, List<PendingCall> rest, long busySince) {
-    if (home instanceof EventLoop && System.nanoTime() - busySince >= MAX_BUSY_NANOS) {
-      // A scheduled task runs after the loop's I/O. A plain task would run before it.
-      var _ =
-          home.schedule(
-              () -> completeInTurns(home, rest, System.nanoTime()), 0, TimeUnit.NANOSECONDS);
+  private static void completeInTurns(EventExecutor home, List<PendingCall> calls) {
+    if (home instanceof EventLoop) {
+      home.execute(() -> LoopRounds.ofResponses(home).take(() -> takeTurn(home, calls)));
     } else {
-      home.execute(() -> completeInTurns(home, rest, busySince));
+      home.execute(() -> takeTurn(home, calls));
     }
   }
 
-  /// Completes all calls, even if some of them throw.
-  private static void completeAll(List<PendingCall> calls) {
+  /// Completes the first calls, even if some of them throw, and leaves the rest to another turn.
+  private static void takeTurn(EventExecutor home, List<PendingCall> calls) {
+    int most = Math.min(calls.size(), CALLS_PER_TURN);
+    long began = System.nanoTime();
+    int done = 0;
     RuntimeException first = null;
-    for (PendingCall call : calls) {
-      try {
-        call.complete();
-      } catch (RuntimeException failure) {
-        first = first == null ? failure : first;
+    try {
+      do {
+        try {
+          calls.get(done++).complete();
+        } catch (RuntimeException failure) {
+          first = first == null ? failure : first;
+        }
+      } while (done < most && !isTurnOver(home, began));
+    } finally {
+      if (done < calls.size()) {
+        completeInTurns(home, calls.subList(done, calls.size()));
       }
     }
     if (first != null) {
       throw first;
     }
+  }
+
+  private static boolean isTurnOver(EventExecutor home, long began) {
+    return home instanceof EventLoop && System.nanoTime() - began >= TURN_NANOS;
   }
 }

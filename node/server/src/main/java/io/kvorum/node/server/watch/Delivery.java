@@ -1,5 +1,6 @@
 package io.kvorum.node.server.watch;
 
+import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.server.watch.WatchStream.Parcel;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
@@ -49,7 +50,7 @@ final class Delivery {
       boolean idle = waiting.isEmpty();
       parcels.forEach(this::add);
       if (idle) {
-        takeTurn();
+        askForTurn();
       }
     });
   }
@@ -64,6 +65,15 @@ final class Delivery {
 
   private void lineUp(ArrayDeque<Parcel> queue) {
     (queue.getFirst().hasHistory() ? history : live).add(queue);
+  }
+
+  /// Parcels that arrive one by one get a turn each, so the limit of a turn does not bound them.
+  private void askForTurn() {
+    if (home instanceof EventLoop) {
+      LoopRounds.ofResponses(home).take(this::takeTurn);
+    } else {
+      takeTurn();
+    }
   }
 
   private void takeTurn() {
@@ -103,7 +113,7 @@ final class Delivery {
       // A scheduled task runs after the loop's I/O. A plain task would run before it.
       var _ =
           loop.schedule(
-              this::takeTurn, congested.getAsBoolean() ? PAUSE_MILLIS : 0, TimeUnit.MILLISECONDS);
+              this::askForTurn, congested.getAsBoolean() ? PAUSE_MILLIS : 0, TimeUnit.MILLISECONDS);
     } else {
       home.execute(this::takeTurn);
     }
