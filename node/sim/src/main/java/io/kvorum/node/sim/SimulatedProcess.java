@@ -393,6 +393,9 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   }
 
   void receive(MemberId from, PeerMessage message) {
+    if (machine.forgetsTerms && machine.wasForwardedToEarlierProcess(message, this)) {
+      return;
+    }
     post(replica -> {
       if (!simulation.faultsHaveEnded() || !isHeartbeat(message)) {
         simulation.timeline.add(machine.id, "from", from, new Shown(message));

@@ -67,6 +67,13 @@ class SimulationTest {
     }
   }
 
+  /// A restarted leader refused the duplicate of a command that it had proposed before. In this
+  /// seed it is of an earlier version; `ReplicaTest` has the current one.
+  @Test
+  void forwardedCommand_isAppliedOnce_whenItsLeaderRestarts() {
+    Simulation.run(1_005_645_065_956L, PlantedBug.NONE);
+  }
+
   /// A new leader ended leases by what it had applied when it was elected, not by what its
   /// predecessor had told their holders.
   @Test

@@ -18,6 +18,7 @@ public final class Raft {
   final RaftLog log;
   final Outbox outbox = new Outbox();
   private final RandomGenerator random;
+  private final long restoredTerm;
 
   private long term;
   private MemberId vote;
@@ -42,6 +43,7 @@ public final class Raft {
     this.random = random;
     log = new RaftLog(config, restored, logView);
     term = Math.max(restored.hardState().term(), log.last().term());
+    restoredTerm = term;
     vote = term == restored.hardState().term() ? restored.hardState().vote() : MemberId.NONE;
     membership = restored.membership();
     issuedHardState = restored.hardState();
@@ -525,6 +527,11 @@ public final class Raft {
       case Candidate _ -> RoleName.CANDIDATE;
       case Leader _ -> RoleName.LEADER;
     };
+  }
+
+  /// The term that this process started in. It can lead only later ones.
+  public long restoredTerm() {
+    return restoredTerm;
   }
 
   /// The current term, without the cost of a whole [#status].

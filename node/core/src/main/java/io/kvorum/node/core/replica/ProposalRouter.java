@@ -225,7 +225,8 @@ final class ProposalRouter {
   }
 
   void forwarded(MemberId from, PeerMessage.Forward forward, long tick) {
-    if (!forwards.isFirst(from, forward.session(), forward.sequence())) {
+    if (isForEarlierProcess(forward.term())
+        || !forwards.isFirst(from, forward.session(), forward.sequence())) {
       return;
     }
     for (byte[] command : forward.commands()) {
@@ -241,7 +242,8 @@ final class ProposalRouter {
   }
 
   void forwarded(MemberId from, PeerMessage.ForwardMembership forward, long tick) {
-    if (!forwards.isFirst(from, forward.session(), forward.sequence())) {
+    if (isForEarlierProcess(forward.term())
+        || !forwards.isFirst(from, forward.session(), forward.sequence())) {
       return;
     }
     MemberCodec.Asked asked = MemberCodec.asked(MembershipChange.decode(forward.change()));
@@ -253,6 +255,15 @@ final class ProposalRouter {
             forward.change(),
             asked.request(),
             tick));
+  }
+
+  /// Whether a message was meant for this member before its restart. That process may have proposed
+  /// a duplicate of it, so this one must not reply that it was not proposed. The sender learns its
+  /// fate from the next term's first entry.
+  ///
+  /// @param term 0 if the sender is of a version that names none
+  private boolean isForEarlierProcess(long term) {
+    return term != 0 && term <= raft.restoredTerm();
   }
 
   private Waiting fromPeer(

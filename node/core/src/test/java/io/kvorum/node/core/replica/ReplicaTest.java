@@ -81,6 +81,7 @@ final class ReplicaTest {
     }
 
     final List<PeerMessage.Forward> forwarded = new ArrayList<>();
+    final List<Long> refusedMessages = new ArrayList<>();
     boolean campaigns;
 
     @Override
@@ -88,6 +89,8 @@ final class ReplicaTest {
       campaigns |= message instanceof PeerMessage.Consensus(Message.PreVoteRequest _);
       if (message instanceof PeerMessage.Forward forward) {
         forwarded.add(forward);
+      } else if (message instanceof PeerMessage.NotProposed refusal) {
+        refusedMessages.add(refusal.sequence());
       }
     }
 
@@ -114,6 +117,10 @@ final class ReplicaTest {
   }
 
   private Replica replica(Kept kept, long... voters) {
+    return replica(kept, HardState.EMPTY, voters);
+  }
+
+  private Replica replica(Kept kept, HardState restored, long... voters) {
     var self = new MemberId(1);
     List<MemberId> all = LongStream.of(voters).mapToObj(MemberId::new).toList();
     var attributes = new MemberRecord.Attributes("m1", List.of(), "3.6.11", 1);
@@ -127,7 +134,7 @@ final class ReplicaTest {
     var raft =
         new Raft(
             RaftConfig.standard(self, ELECTION_TICKS, 1),
-            new Restored(HardState.EMPTY, LogPosition.ZERO, new Membership(all, List.of())),
+            new Restored(restored, LogPosition.ZERO, new Membership(all, List.of())),
             kept,
             new SplittableRandom(1));
     if (all.size() == 1) {
@@ -214,6 +221,19 @@ final class ReplicaTest {
     replica.receive(OTHER, refusal);
     run(replica, kept);
     assertThat(kept.forwarded).hasSize(2);
+  }
+
+  /// Before the restart it may have proposed a duplicate, and a refusal would have it sent again.
+  @Test
+  void restartedMember_refusesNothingOfATermThatItMayHaveLed() {
+    var kept = new Kept();
+    Replica replica = replica(kept, new HardState(3, new MemberId(1), 0), 1, 2, 3);
+    for (long term = 2; term <= 4; term++) {
+      byte[] command = CommandCodec.encode(ids.next(), new Command.ClusterVersion("9.9"));
+      replica.receive(OTHER, new PeerMessage.Forward(1, term, term, List.<byte[]>of(command)));
+    }
+    run(replica, kept);
+    assertThat(kept.refusedMessages).containsExactly(4L);
   }
 
   /// etcd #15247 and #12528: a leader that was stuck revoked leases, and lived to propose it, when
