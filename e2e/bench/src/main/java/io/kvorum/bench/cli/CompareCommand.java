@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
       "",
       "Both run on this machine with the same flags and load. Each round starts new"
           + " clusters, which are removed afterwards, also on Ctrl-C. A full run takes "
-          + "about 25 minutes on two cores.",
+          + "about half an hour on two cores.",
       "",
       "The table shows medians over the rounds, the ratio to the first system with "
           + "its range, and the target for that ratio. Missed targets are listed at the "
