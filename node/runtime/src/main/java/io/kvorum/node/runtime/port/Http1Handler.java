@@ -135,7 +135,7 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
       queued = true;
       rounds.enqueue(() -> takeQueuedTurn(ctx, message));
     } else {
-      takeTurn(ctx, message);
+      rounds.runCharged(() -> dispatch(ctx, message));
     }
   }
 
@@ -146,18 +146,9 @@ final class Http1Handler extends ChannelInboundHandlerAdapter {
       return;
     }
     try {
-      takeTurn(ctx, message);
+      rounds.runCharged(() -> dispatch(ctx, message));
     } catch (RuntimeException failure) {
       exceptionCaught(ctx, failure);
-    }
-  }
-
-  private void takeTurn(ChannelHandlerContext ctx, Object message) {
-    long began = System.nanoTime();
-    try {
-      dispatch(ctx, message);
-    } finally {
-      rounds.charge(System.nanoTime() - began);
     }
   }
 

@@ -57,7 +57,8 @@ public final class LoopRounds {
     }
   }
 
-  private void runCharged(Runnable turn) {
+  /// Runs a turn now and counts its length.
+  void runCharged(Runnable turn) {
     long began = System.nanoTime();
     try {
       turn.run();
