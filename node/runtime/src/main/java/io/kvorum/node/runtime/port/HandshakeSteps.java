@@ -1,8 +1,10 @@
 package io.kvorum.node.runtime.port;
 
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -57,9 +59,14 @@ final class HandshakeSteps {
 
   /// The steps of one connection. It reads nothing while a step waits, because TLS would buffer
   /// that input without a limit. The fields are confined to its event loop.
-  private final class OfConnection extends ChannelOutboundHandlerAdapter implements Executor {
+  ///
+  /// A client that hangs up after its hello costs no step. One that hangs up later stays half-open
+  /// until its steps have run, so that its certificate is still checked and a refusal is logged.
+  private final class OfConnection extends ChannelDuplexHandler implements Executor {
     private final Channel connection;
     private int unfinished;
+    private boolean greeted;
+    private boolean hungUp;
     private boolean ended;
 
     OfConnection(Channel connection) {
@@ -75,6 +82,8 @@ final class HandshakeSteps {
       }
       unfinished++;
       connection.config().setAutoRead(false);
+      connection.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, greeted);
+      greeted = true;
       count(connection.parent(), 1);
       threads.execute(() -> run(step));
     }
@@ -92,8 +101,24 @@ final class HandshakeSteps {
     }
 
     private void finished() {
-      if (--unfinished == 0 && !ended) {
+      if (--unfinished > 0) {
+        return;
+      }
+      connection.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
+      if (hungUp) {
+        var _ = connection.close();
+      } else if (!ended) {
         connection.config().setAutoRead(true);
+      }
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+      if (event instanceof ChannelInputShutdownEvent) {
+        // TLS would drop the input that it has buffered for the next step.
+        hungUp = true;
+      } else {
+        ctx.fireUserEventTriggered(event);
       }
     }
 

@@ -2,35 +2,56 @@ package io.kvorum.node.runtime.port;
 
 import static io.kvorum.node.runtime.port.HandshakeSteps.MAX_WAITING;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.node.net.tls.CertificateIssuer;
 import io.kvorum.node.net.tls.Trust;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.DefaultChannelId;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.channels.ClosedChannelException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
 import javax.security.auth.x500.X500Principal;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /// Real handshakes whose steps run only when the test says so.
+@Timeout(120)
 final class HandshakeStepsTest {
 
-  private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
+  private final BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
   private final HandshakeSteps steps = new HandshakeSteps(waiting::add);
   private final EmbeddedChannel listener = new EmbeddedChannel();
   private final SslContext dialling;
@@ -131,5 +152,117 @@ final class HandshakeStepsTest {
 
     waiting.remove().run();
     assertThat(listener.config().isAutoRead()).isTrue();
+  }
+
+  /// With TLS 1.3 a client is done before the server has checked it. `openssl s_client` without
+  /// input then hangs up at once.
+  @Test
+  void clientHangsUpWhileItIsChecked_handshakeStillFailsWithItsCause() throws Exception {
+    try (var port = new RealPort()) {
+      var client =
+          new FutureTask<Void>(() -> {
+            try (SSLSocket socket = port.connect()) {
+              socket.startHandshake();
+            }
+            return null;
+          });
+      Thread.ofVirtual().start(client);
+      waiting.take().run();
+      client.get();
+      port.inputEnded.get();
+
+      var _ = port.closed.thenRun(() -> waiting.add(() -> {}));
+      while (!port.closed.isDone()) {
+        waiting.take().run();
+      }
+      assertThat(port.handshake.get().cause()).hasMessageContaining("certificate");
+    }
+  }
+
+  @Test
+  void clientHangsUpAfterItsHello_isClosedWithoutAStep() throws Exception {
+    try (var port = new RealPort()) {
+      var hello = new EmbeddedChannel(dialling.newHandler(ByteBufAllocator.DEFAULT));
+      ByteBuf bytes = hello.readOutbound();
+      try (var socket = new Socket(InetAddress.getLoopbackAddress(), port.number)) {
+        socket.getOutputStream().write(ByteBufUtil.getBytes(bytes));
+        bytes.release();
+        var _ = waiting.take();
+      }
+      port.closed.get();
+      assertThat(port.handshake.get().cause()).isInstanceOf(ClosedChannelException.class);
+    }
+  }
+
+  /// A listener for one connection. It needs epoll, which reports a hang-up even to a connection
+  /// that does not read.
+  private final class RealPort extends ChannelInboundHandlerAdapter implements AutoCloseable {
+    final CompletableFuture<Void> inputEnded = new CompletableFuture<>();
+    final CompletableFuture<Void> closed = new CompletableFuture<>();
+    final CompletableFuture<SslHandshakeCompletionEvent> handshake = new CompletableFuture<>();
+    final int number;
+    private final EventLoops loops;
+
+    RealPort() {
+      assumeTrue(Epoll.isAvailable());
+      loops = EventLoops.start("handshake-test");
+      Channel listening =
+          new ServerBootstrap()
+              .group(loops.group())
+              .channel(loops.serverChannel())
+              .childHandler(this)
+              .bind(InetAddress.getLoopbackAddress(), 0)
+              .syncUninterruptibly()
+              .channel();
+      number = ((InetSocketAddress) listening.localAddress()).getPort();
+    }
+
+    /// Connects without a certificate.
+    SSLSocket connect() throws GeneralSecurityException, IOException {
+      SSLContext context = SSLContext.getInstance("TLSv1.3");
+      context.init(null, new TrustManager[] {Trust.anyCertificate(_ -> {})}, null);
+      return (SSLSocket)
+          context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), number);
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+      ctx.pipeline().addLast(new Outcome());
+      steps.addBefore(ctx.pipeline().lastContext(), accepting).setHandshakeTimeoutMillis(0);
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+      ctx.fireUserEventTriggered(event);
+      if (event instanceof ChannelInputShutdownEvent) {
+        inputEnded.complete(null);
+      }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
+      ctx.fireChannelInactive();
+      inputEnded.complete(null);
+      closed.complete(null);
+    }
+
+    @Override
+    public void close() {
+      loops.close();
+    }
+
+    private final class Outcome extends ChannelInboundHandlerAdapter {
+      @Override
+      public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (event instanceof SslHandshakeCompletionEvent completion) {
+          handshake.complete(completion);
+        }
+      }
+
+      @Override
+      public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        // The event of the handshake carries the cause.
+      }
+    }
   }
 }
