@@ -48,7 +48,8 @@ public final class LoopRounds {
     return rounds.get();
   }
 
-  /// Runs a turn and counts its length: now, or in a later round if this one is over.
+  /// Runs a turn and counts its length: now, or in a later round if this one is over. A turn that
+  /// is taken outside a round never overtakes one that this method has queued.
   public void take(Runnable turn) {
     if (isRoundOver()) {
       enqueue(() -> runCharged(turn));

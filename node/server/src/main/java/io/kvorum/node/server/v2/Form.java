@@ -2,16 +2,18 @@ package io.kvorum.node.server.v2;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// The form fields of a request. Values in the body come before those in the query.
 final class Form {
 
-  private final Map<String, List<String>> fields = new HashMap<>();
+  /// A request has a use for a dozen. Hundreds of thousands would hold up the event loop.
+  static final int MAX_FIELDS = 10_000;
+
+  /// The first value of each field.
+  private final Map<String, String> fields = new HashMap<>();
 
   /// A body or query that is not a valid form.
   static final class MalformedFormException extends Exception {
@@ -29,19 +31,20 @@ final class Form {
     parse(query);
   }
 
-  private void add(String name, String value) {
-    fields.computeIfAbsent(name, _ -> new ArrayList<>()).add(value);
-  }
-
   private void parse(String text) throws MalformedFormException {
-    for (String pair : text.split("&", -1)) {
+    String[] pairs = text.split("&", MAX_FIELDS + 1);
+    if (pairs.length > MAX_FIELDS) {
+      throw new MalformedFormException("more than " + MAX_FIELDS + " fields");
+    }
+    for (String pair : pairs) {
       if (pair.indexOf(';') >= 0) {
         throw new MalformedFormException("invalid semicolon separator in query");
       }
       if (!pair.isEmpty()) {
         int equals = pair.indexOf('=');
         String name = equals < 0 ? pair : pair.substring(0, equals);
-        add(unescaped(name), equals < 0 ? "" : unescaped(pair.substring(equals + 1)));
+        fields.putIfAbsent(
+            unescaped(name), equals < 0 ? "" : unescaped(pair.substring(equals + 1)));
       }
     }
   }
@@ -75,13 +78,11 @@ final class Form {
 
   /// The first value, or null.
   @Nullable String first(String name) {
-    List<String> values = fields.get(name);
-    return values == null ? null : values.getFirst();
+    return fields.get(name);
   }
 
   /// The first value, or empty.
   String text(String name) {
-    String value = first(name);
-    return value == null ? "" : value;
+    return fields.getOrDefault(name, "");
   }
 }

@@ -10,6 +10,7 @@ import io.kvorum.node.core.replica.Request;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.runtime.http.HttpReply;
+import io.kvorum.node.runtime.port.LoopRounds;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.api.ApiErrors;
 import io.kvorum.node.server.api.Backend;
@@ -187,13 +188,11 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
               Outcome outcome = found(get, memory);
               String text =
                   outcome instanceof Outcome.V2Done done ? V2EventJson.event(done.event()) : "";
-              reply
-                  .loop()
-                  .execute(() -> {
-                    try (memory) {
-                      read(outcome, text, memory);
-                    }
-                  });
+              inTurn(() -> {
+                try (memory) {
+                  read(outcome, text, memory);
+                }
+              });
             });
     if (!offered) {
       internal(ApiError.TOO_MANY_REQUESTS);
@@ -257,22 +256,18 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
 
   @Override
   public void seen(V2Event event) {
-    reply
-        .loop()
-        .execute(() -> {
-          watching = watch.stream();
-          deliver(event);
-        });
+    inTurn(() -> {
+      watching = watch.stream();
+      deliver(event);
+    });
   }
 
   @Override
   public void lost() {
-    reply
-        .loop()
-        .execute(() -> {
-          watching = false;
-          breakOff();
-        });
+    inTurn(() -> {
+      watching = false;
+      breakOff();
+    });
   }
 
   private void deliver(V2Event event) {
@@ -341,6 +336,12 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
   }
 
   // ---- Responses
+
+  /// Runs on the event loop, in its rounds of responses. One large value may go to thousands of
+  /// clients, and Raft may share that loop.
+  private void inTurn(Runnable response) {
+    reply.loop().execute(() -> LoopRounds.ofResponses(reply.loop()).take(response));
+  }
 
   private void internal(ApiError error) {
     refuse(V2Error.internal(error.text()));
