@@ -28,6 +28,10 @@ import org.rocksdb.TablePropertiesCollectorFactory;
 final class RocksOptions implements AutoCloseable {
 
   private static final int BLOOM_BITS = 10;
+
+  /// The size of the filter for unflushed keys, as a share of their memory.
+  private static final double MEMTABLE_BLOOM_SHARE = 0.01;
+
   private static final int BACKGROUND_JOBS = 2;
 
   private static final long TARGET_FILE_BYTES = 32 << 20;
@@ -72,6 +76,11 @@ final class RocksOptions implements AutoCloseable {
             RocksDB.DEFAULT_COLUMN_FAMILY, family(settings, CompressionType.NO_COMPRESSION, 0)));
     for (Space space : Space.values()) {
       ColumnFamilyOptions family = family(settings, compression(space), rewriteDelaySeconds(space));
+      if (space == Space.LIVE) {
+        // Every put looks for the key's previous version, which is often in a file or nowhere.
+        family.setMemtablePrefixBloomSizeRatio(MEMTABLE_BLOOM_SHARE);
+        family.setMemtableWholeKeyFiltering(true);
+      }
       families.add(new ColumnFamilyDescriptor(name(space), family));
     }
   }
