@@ -11,6 +11,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
 
 /// Runs the costly steps of one listener's TLS handshakes away from the event loop, which also
 /// serves other clients and Raft.
@@ -66,8 +67,10 @@ final class HandshakeSteps {
     private final Channel connection;
     private int unfinished;
     private boolean greeted;
-    private boolean hungUp;
     private boolean ended;
+
+    /// This handler's context, once the client has hung up during a step.
+    private @Nullable ChannelHandlerContext hungUp;
 
     OfConnection(Channel connection) {
       this.connection = connection;
@@ -104,19 +107,19 @@ final class HandshakeSteps {
       if (--unfinished > 0) {
         return;
       }
-      connection.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
-      if (hungUp) {
-        var _ = connection.close();
+      if (hungUp != null) {
+        // Not through gRPC's handler, which would wait for the client to confirm.
+        var _ = hungUp.close();
       } else if (!ended) {
-        connection.config().setAutoRead(true);
+        readOn();
       }
     }
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-      if (event instanceof ChannelInputShutdownEvent) {
+      if (event instanceof ChannelInputShutdownEvent && !ended) {
         // TLS would drop the input that it has buffered for the next step.
-        hungUp = true;
+        hungUp = ctx;
       } else {
         ctx.fireUserEventTriggered(event);
       }
@@ -124,13 +127,19 @@ final class HandshakeSteps {
 
     @Override
     public void read(ChannelHandlerContext ctx) {
-      if (unfinished == 0 || ended) {
+      // Netty's epoll transport throws on a read after the end of input.
+      if ((unfinished == 0 || ended) && hungUp == null) {
         ctx.read();
       }
     }
 
     void end() {
       ended = true;
+      readOn();
+    }
+
+    private void readOn() {
+      connection.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
       connection.config().setAutoRead(true);
     }
   }

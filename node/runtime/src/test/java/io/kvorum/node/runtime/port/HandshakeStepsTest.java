@@ -13,6 +13,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.DefaultChannelId;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -34,6 +35,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -56,6 +58,7 @@ final class HandshakeStepsTest {
   private final EmbeddedChannel listener = new EmbeddedChannel();
   private final SslContext dialling;
   private final SslContext accepting;
+  private final SslContext lenient;
 
   HandshakeStepsTest() throws GeneralSecurityException, IOException {
     KeyPair keys = CertificateIssuer.newKeys();
@@ -73,11 +76,11 @@ final class HandshakeStepsTest {
             .keyManager(keys.getPrivate(), certificate)
             .trustManager(Trust.anyCertificate(_ -> {}))
             .build();
-    accepting =
+    SslContextBuilder server =
         SslContextBuilder.forServer(keys.getPrivate(), certificate)
-            .clientAuth(ClientAuth.REQUIRE)
-            .trustManager(Trust.anyCertificate(_ -> {}))
-            .build();
+            .trustManager(Trust.anyCertificate(_ -> {}));
+    accepting = server.clientAuth(ClientAuth.REQUIRE).build();
+    lenient = server.clientAuth(ClientAuth.OPTIONAL).build();
   }
 
   /// Both ends of a connection whose client has sent its first message. As the server's first
@@ -158,30 +161,31 @@ final class HandshakeStepsTest {
   /// input then hangs up at once.
   @Test
   void clientHangsUpWhileItIsChecked_handshakeStillFailsWithItsCause() throws Exception {
-    try (var port = new RealPort()) {
-      var client =
-          new FutureTask<Void>(() -> {
-            try (SSLSocket socket = port.connect()) {
-              socket.startHandshake();
-            }
-            return null;
-          });
-      Thread.ofVirtual().start(client);
-      waiting.take().run();
-      client.get();
+    try (var port = new RealPort(accepting)) {
+      port.greet().close();
       port.inputEnded.get();
 
-      var _ = port.closed.thenRun(() -> waiting.add(() -> {}));
-      while (!port.closed.isDone()) {
-        waiting.take().run();
-      }
+      port.runStepsUntil(port.closed);
       assertThat(port.handshake.get().cause()).hasMessageContaining("certificate");
+    }
+  }
+
+  /// HTTP/1.1 allows it, already during the last step if the request came with that.
+  @Test
+  void halfClosureThatTheNextProtocolAllows_reachesIt() throws Exception {
+    try (var port = new RealPort(lenient);
+        SSLSocket client = port.greet()) {
+      port.runStepsUntil(port.handshake);
+      client.shutdownOutput();
+      assertThat(port.halfClosed.applyToEither(port.closed.thenApply(_ -> false), seen -> seen))
+          .succeedsWithin(Duration.ofMinutes(1))
+          .isEqualTo(true);
     }
   }
 
   @Test
   void clientHangsUpAfterItsHello_isClosedWithoutAStep() throws Exception {
-    try (var port = new RealPort()) {
+    try (var port = new RealPort(accepting)) {
       var hello = new EmbeddedChannel(dialling.newHandler(ByteBufAllocator.DEFAULT));
       ByteBuf bytes = hello.readOutbound();
       try (var socket = new Socket(InetAddress.getLoopbackAddress(), port.number)) {
@@ -200,10 +204,13 @@ final class HandshakeStepsTest {
     final CompletableFuture<Void> inputEnded = new CompletableFuture<>();
     final CompletableFuture<Void> closed = new CompletableFuture<>();
     final CompletableFuture<SslHandshakeCompletionEvent> handshake = new CompletableFuture<>();
+    final CompletableFuture<Boolean> halfClosed = new CompletableFuture<>();
     final int number;
+    private final SslContext tls;
     private final EventLoops loops;
 
-    RealPort() {
+    RealPort(SslContext tls) {
+      this.tls = tls;
       assumeTrue(Epoll.isAvailable());
       loops = EventLoops.start("handshake-test");
       Channel listening =
@@ -217,18 +224,34 @@ final class HandshakeStepsTest {
       number = ((InetSocketAddress) listening.localAddress()).getPort();
     }
 
-    /// Connects without a certificate.
-    SSLSocket connect() throws GeneralSecurityException, IOException {
+    /// Runs the first step for a client without a certificate, which then has sent all it has to.
+    SSLSocket greet() throws Exception {
       SSLContext context = SSLContext.getInstance("TLSv1.3");
       context.init(null, new TrustManager[] {Trust.anyCertificate(_ -> {})}, null);
-      return (SSLSocket)
-          context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), number);
+      var socket =
+          (SSLSocket)
+              context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), number);
+      var client =
+          new FutureTask<>(() -> {
+            socket.startHandshake();
+            return socket;
+          });
+      Thread.ofVirtual().start(client);
+      waiting.take().run();
+      return client.get();
+    }
+
+    void runStepsUntil(CompletableFuture<?> end) throws InterruptedException {
+      var _ = end.thenRun(() -> waiting.add(() -> {}));
+      while (!end.isDone()) {
+        waiting.take().run();
+      }
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
       ctx.pipeline().addLast(new Outcome());
-      steps.addBefore(ctx.pipeline().lastContext(), accepting).setHandshakeTimeoutMillis(0);
+      steps.addBefore(ctx.pipeline().lastContext(), tls).setHandshakeTimeoutMillis(0);
     }
 
     @Override
@@ -255,7 +278,12 @@ final class HandshakeStepsTest {
       @Override
       public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof SslHandshakeCompletionEvent completion) {
+          ctx.channel()
+              .config()
+              .setOption(ChannelOption.ALLOW_HALF_CLOSURE, completion.isSuccess());
           handshake.complete(completion);
+        } else if (event instanceof ChannelInputShutdownEvent) {
+          halfClosed.complete(true);
         }
       }
 
