@@ -48,8 +48,7 @@ public final class LoopRounds {
     return rounds.get();
   }
 
-  /// Runs a turn and counts its length: now, or in a later round if this one is over. A turn that
-  /// is taken outside a round never overtakes one that this method has queued.
+  /// Runs a turn and counts its length: now, or in a later round if this one is over.
   public void take(Runnable turn) {
     if (isRoundOver()) {
       enqueue(() -> runCharged(turn));

@@ -26,7 +26,7 @@ import java.util.Queue;
 import java.util.function.LongSupplier;
 
 /// Handles one request under `/v2/keys`. All but slow reads run on the connection's event loop.
-final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
+final class V2KeysHandler extends BufferedBody {
 
   /// A streaming watch ends when this many events are queued for its client.
   private static final int MAX_WAITING = 100;
@@ -36,6 +36,7 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
   private final Parts parts;
   private final HttpCall call;
   private final String path;
+  private final V2Inbox inbox = new V2Inbox(this::inTurn, this::seen, this::lost);
   private final Queue<V2Event> waiting = new ArrayDeque<>();
   private KeysRequest.Watch watch = new KeysRequest.Watch("/", false, false, 0);
   private boolean watching;
@@ -224,7 +225,7 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
 
   /// Starts watching at an index. A streaming watch calls it again after each historical event.
   private void look(long from) {
-    var wanted = new V2Watches.Watch(watch.path(), watch.recursive(), watch.stream(), from, this);
+    var wanted = new V2Watches.Watch(watch.path(), watch.recursive(), watch.stream(), from, inbox);
     watching = true;
     switch (parts.watches().begin(wanted)) {
       case V2Watches.Begun.Cleared(V2Error error) -> {
@@ -254,20 +255,14 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
     }
   }
 
-  @Override
-  public void seen(V2Event event) {
-    inTurn(() -> {
-      watching = watch.stream();
-      deliver(event);
-    });
+  private void seen(V2Event event) {
+    watching &= watch.stream();
+    deliver(event);
   }
 
-  @Override
-  public void lost() {
-    inTurn(() -> {
-      watching = false;
-      breakOff();
-    });
+  private void lost() {
+    stopWatching();
+    breakOff();
   }
 
   private void deliver(V2Event event) {
@@ -319,7 +314,7 @@ final class V2KeysHandler extends BufferedBody implements V2Watches.Client {
   private void stopWatching() {
     if (watching) {
       watching = false;
-      parts.watches().end(watch.path(), this);
+      parts.watches().end(watch.path(), inbox);
     }
   }
 
