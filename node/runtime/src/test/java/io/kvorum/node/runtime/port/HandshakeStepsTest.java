@@ -2,10 +2,10 @@ package io.kvorum.node.runtime.port;
 
 import static io.kvorum.node.runtime.port.HandshakeSteps.MAX_WAITING;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kvorum.node.net.tls.CertificateIssuer;
 import io.kvorum.node.net.tls.Trust;
+import io.kvorum.testkit.Program;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -211,7 +211,9 @@ final class HandshakeStepsTest {
 
     RealPort(SslContext tls) {
       this.tls = tls;
-      assumeTrue(Epoll.isAvailable());
+      if (!Epoll.isAvailable()) {
+        Program.skipTest("this machine has no epoll");
+      }
       loops = EventLoops.start("handshake-test");
       Channel listening =
           new ServerBootstrap()
