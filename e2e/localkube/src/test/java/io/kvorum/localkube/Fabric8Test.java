@@ -3,6 +3,7 @@ package io.kvorum.localkube;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
@@ -24,9 +25,13 @@ import io.kvorum.testkit.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -193,6 +198,26 @@ final class Fabric8Test {
     assertThatThrownBy(() -> client.resource(changed).lockResourceVersion().update())
         .isInstanceOf(KubernetesClientException.class)
         .satisfies(e -> assertThat(((KubernetesClientException) e).getCode()).isEqualTo(409));
+  }
+
+  @Test
+  void writesWithoutAVersion_neverConflict() throws InterruptedException, ExecutionException {
+    client.resource(map("busy", Map.of())).create();
+    var writes = new ArrayList<Future<?>>();
+    try (var writers = Executors.newFixedThreadPool(16)) {
+      for (int i = 0; i < 160; i++) {
+        ObjectNode map =
+            client
+                .getKubernetesSerialization()
+                .convertValue(map("busy", Map.of("k" + i, "v")), ObjectNode.class);
+        String manager = "writer" + i;
+        writes.add(writers.submit(() -> kubernetes.apply(map, manager)));
+      }
+    }
+    for (Future<?> write : writes) {
+      write.get();
+    }
+    assertThat(configMap("busy").get().getData()).hasSize(160);
   }
 
   @Test

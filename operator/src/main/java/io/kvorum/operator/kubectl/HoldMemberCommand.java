@@ -2,6 +2,7 @@ package io.kvorum.operator.kubectl;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kvorum.crds.MemberStatus;
@@ -9,14 +10,18 @@ import io.kvorum.crds.StoreCluster;
 import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.pods.Labels;
 import java.io.PrintWriter;
+import java.net.HttpURLConnection;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /// A command that edits the list of held members in the StoreCluster's annotation.
 abstract class HoldMemberCommand implements Runnable {
+
+  private static final int MAX_ATTEMPTS = 30;
 
   @Parameters(paramLabel = "MEMBER", description = "Name of the member, such as demo-2.")
   String member = "";
@@ -44,7 +49,13 @@ abstract class HoldMemberCommand implements Runnable {
 
     @Override
     public void run() {
-      StoreCluster cluster = api.cluster(OperationCommand.clusterOf(member));
+      editHolds(this::add);
+      out.println(
+          "%s will be held. Once its new Pod runs, look with: kubectl exec %1$s -n %s -- ctl inspect --data-dir /var/lib/kvorum/data"
+              .formatted(member, api.namespace()));
+    }
+
+    private void add(StoreCluster cluster, Set<String> held) {
       OperationCommand.requireMember(cluster, member);
       if (ClusterSettings.of(cluster).upstreamEtcd()) {
         throw new PluginException("upstream etcd's image has no command to hold a member");
@@ -52,12 +63,7 @@ abstract class HoldMemberCommand implements Runnable {
       if (isNeeded(cluster)) {
         throw new PluginException("the cluster would have no quorum without " + member);
       }
-      var held = new TreeSet<>(Labels.holds(cluster));
       held.add(member);
-      annotate(cluster, held);
-      out.println(
-          "%s will be held. Once its new Pod runs, look with: kubectl exec %1$s -n %s -- ctl inspect --data-dir /var/lib/kvorum/data"
-              .formatted(member, api.namespace()));
     }
 
     /// Spares the user an annotation that has no effect. The operator checks this again.
@@ -80,18 +86,43 @@ abstract class HoldMemberCommand implements Runnable {
 
     @Override
     public void run() {
-      StoreCluster cluster = api.cluster(OperationCommand.clusterOf(member));
-      var held = new TreeSet<>(Labels.holds(cluster));
-      if (!held.remove(member)) {
-        throw new PluginException(member + " is not held");
-      }
-      annotate(cluster, held);
+      editHolds((_, held) -> {
+        if (!held.remove(member)) {
+          throw new PluginException(member + " is not held");
+        }
+      });
       out.println(member + " is released");
     }
   }
 
-  /// Uses optimistic locking, so that two people do not undo each other's holds.
-  void annotate(StoreCluster cluster, Set<String> held) {
+  /// Reads the cluster, lets `edit` check it and change the set of held members, and writes that.
+  ///
+  /// Optimistic locking keeps two people from undoing each other's holds. Any other write breaks
+  /// the lock too, such as the operator's to the status. The edit then starts over.
+  void editHolds(BiConsumer<StoreCluster, Set<String>> edit) {
+    String name = OperationCommand.clusterOf(member);
+    for (int attempt = 1; ; attempt++) {
+      StoreCluster cluster = api.cluster(name);
+      var held = new TreeSet<>(Labels.holds(cluster));
+      edit.accept(cluster, held);
+      try {
+        annotate(cluster, held);
+        return;
+      } catch (KubernetesClientException e) {
+        if (e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
+          throw e;
+        }
+        if (attempt == MAX_ATTEMPTS) {
+          throw new PluginException(
+              "StoreCluster %s changed during each of %d attempts. Its holds are unchanged; run the command again"
+                  .formatted(name, MAX_ATTEMPTS),
+              e);
+        }
+      }
+    }
+  }
+
+  private void annotate(StoreCluster cluster, Set<String> held) {
     ObjectNode patch = JsonNodeFactory.instance.objectNode();
     patch
         .putObject("metadata")

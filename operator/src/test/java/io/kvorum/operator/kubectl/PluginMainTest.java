@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class PluginMainTest {
 
   private static final String OURS = "/apis/kvorum.io/v1alpha1/namespaces/team/";
+  private static final String TWO = OURS + "storeclusters/two";
   private static final String CORE = "/api/v1/namespaces/team/";
   private static final String OF_DEMO = "?labelSelector=kvorum.io%2Fcluster%3Ddemo";
 
@@ -230,13 +231,62 @@ final class PluginMainTest {
 
   @Test
   void release_keepsTheOtherHolds() throws InterruptedException {
-    String held =
-        "{\"metadata\": {\"name\": \"two\", \"namespace\": \"team\", \"resourceVersion\": \"5\", \"annotations\": {\"kvorum.io/hold\": \"two-1, two-2\"}}}";
-    answer(OURS + "storeclusters/two", 200, held);
-    server.expect().patch().withPath(OURS + "storeclusters/two").andReturn(200, held).once();
+    answer(TWO, 200, two(5, "two-1, two-2", 1));
+    server.expect().patch().withPath(TWO).andReturn(200, two(6, "two-2", 1)).once();
     assertThat(run("release two-1").code()).isZero();
     assertThat(server.getLastRequest().getUtf8Body().replace('"', '\''))
         .isEqualTo("{'metadata':{'resourceVersion':'5','annotations':{'kvorum.io/hold':'two-2'}}}");
+  }
+
+  /// Between the plugin's read and its write, the operator writes the status three times. Then
+  /// somebody else holds two-3.
+  @ParameterizedTest
+  @CsvSource({"hold two-2, 'two-1,two-2,two-3'", "release two-1, two-3"})
+  void holds_areEditedAgain_afterOtherWrites(String line, String held) throws InterruptedException {
+    for (int version = 1; version <= 4; version++) {
+      meetConflict(two(version, "two-1", 1));
+    }
+    answer(TWO, 200, two(5, "two-1,two-3", 1));
+    server.expect().patch().withPath(TWO).andReturn(200, two(6, held, 1)).once();
+
+    assertThat(run(line).err()).isEmpty();
+    assertThat(server.getLastRequest().getUtf8Body().replace('"', '\''))
+        .isEqualTo(
+            "{'metadata':{'resourceVersion':'5','annotations':{'kvorum.io/hold':'%s'}}}", held);
+  }
+
+  @Test
+  void hold_checksTheQuorumAgain_afterAnotherWrite() {
+    meetConflict(two(1, "", 1));
+    answer(TWO, 200, two(2, "", 0));
+
+    assertThat(run("hold two-2").err())
+        .isEqualTo("error: the cluster would have no quorum without two-2\n");
+  }
+
+  @Test
+  void release_givesUp_ifTheClusterNeverStopsChanging() {
+    answer(TWO, 200, two(1, "two-1", 1));
+    server.expect().patch().withPath(TWO).andReturn(409, status(409, "modified")).always();
+
+    Result result = run("release two-1");
+
+    assertThat(result.code()).isOne();
+    assertThat(result.err()).contains("StoreCluster two", "Its holds are unchanged");
+  }
+
+  private void meetConflict(String cluster) {
+    server.expect().get().withPath(TWO).andReturn(200, cluster).once();
+    server.expect().patch().withPath(TWO).andReturn(409, status(409, "modified")).once();
+  }
+
+  private static String two(int version, String held, int mayFail) {
+    return """
+    {"metadata": {"name": "two", "namespace": "team", "uid": "u", "resourceVersion": "%d", "annotations": {"kvorum.io/hold": "%s"}},
+     "spec": {"version": "1", "replicas": 3},
+     "status": {"mayFail": %d, "members": [{"name": "two-2", "healthy": true}]}}
+    """
+        .formatted(version, held, mayFail);
   }
 
   @Test

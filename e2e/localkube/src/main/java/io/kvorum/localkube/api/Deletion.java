@@ -12,8 +12,6 @@ import java.time.temporal.ChronoUnit;
 /// Deletes an object, or sets its deletionTimestamp if it has finalizers or a grace period.
 final class Deletion {
 
-  private static final int MAX_ATTEMPTS = 8;
-
   private final ObjectStore store;
   private final AdmissionRules rules;
 
@@ -29,7 +27,7 @@ final class Deletion {
   record Result(ObjectNode object, boolean gone) {}
 
   Result delete(ObjectRef target, DeleteOptions options) {
-    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    while (true) {
       VersionedObject live =
           store
               .get(target.key())
@@ -51,8 +49,6 @@ final class Deletion {
         return new Result(done.stored().object(), gone);
       }
     }
-    throw ApiException.conflict(
-        target.type(), target.name(), "the object changes faster than it can be deleted");
   }
 
   /// Whether a deleted object has no finalizer and no grace period left, and can be removed.

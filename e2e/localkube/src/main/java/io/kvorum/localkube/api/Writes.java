@@ -31,11 +31,9 @@ import org.jspecify.annotations.Nullable;
 /// 4. Apply defaults, record the field managers, and validate.
 /// 5. Store the object, or remove it if it is deleted and has no finalizer left.
 ///
-/// A write that changes nothing stores nothing.
+/// A write that changes nothing stores nothing. After a concurrent change a write starts over, as
+/// often as needed. So only a write that names a resource version can conflict.
 final class Writes {
-
-  /// A write is retried after a concurrent change, up to this many times.
-  private static final int MAX_ATTEMPTS = 8;
 
   private static final String MODIFIED =
       "the object has been modified; please apply your changes to the latest version and try"
@@ -122,7 +120,6 @@ final class Writes {
     }
     return retrying(
         target,
-        versioned ? 1 : MAX_ATTEMPTS,
         live -> {
           checkPreconditions(object, live, target);
           ObjectNode copy = object.deepCopy();
@@ -139,7 +136,6 @@ final class Writes {
   ObjectNode modify(ObjectRef target, UnaryOperator<ObjectNode> change, WriteOptions options) {
     return retrying(
         target,
-        MAX_ATTEMPTS,
         live -> replace(target, live, change.apply(live.object().deepCopy()), options, false));
   }
 
@@ -151,7 +147,6 @@ final class Writes {
     }
     return retrying(
         target,
-        MAX_ATTEMPTS,
         live -> {
           ObjectNode shown = Conversion.show(live.object(), target.type());
           ObjectNode body = decode(patched(shown, patch, target), target.type(), options);
@@ -186,7 +181,7 @@ final class Writes {
   }
 
   private ObjectNode apply(ObjectRef target, Patch.Apply apply, WriteOptions options) {
-    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    while (true) {
       ObjectNode applied = decode(apply.body().deepCopy(), target.type(), options);
       Json.with(applied, "metadata").put("name", target.name());
       if (target.type().namespaced()) {
@@ -203,7 +198,6 @@ final class Writes {
         return done.get();
       }
     }
-    throw ApiException.conflict(target.type(), target.name(), MODIFIED);
   }
 
   private ObjectNode applyNew(
@@ -252,8 +246,8 @@ final class Writes {
     Optional<ObjectNode> on(VersionedObject live);
   }
 
-  private ObjectNode retrying(ObjectRef target, int attempts, Attempt attempt) {
-    for (int i = 0; i < attempts; i++) {
+  private ObjectNode retrying(ObjectRef target, Attempt attempt) {
+    while (true) {
       VersionedObject live =
           store
               .get(target.key())
@@ -263,7 +257,6 @@ final class Writes {
         return done.get();
       }
     }
-    throw ApiException.conflict(target.type(), target.name(), MODIFIED);
   }
 
   private Optional<ObjectNode> replace(
