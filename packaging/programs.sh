@@ -8,11 +8,13 @@ declare -A main_class=([node]=io.kvorum.node.server.Main [ctl]=io.kvorum.node.ct
 node_flags=(
   # On few cores, this collector is fast enough and needs the least memory.
   -XX:+UseSerialGC -Xss512k
-  -XX:Tier4InvocationThreshold=20000 -XX:Tier4MinInvocationThreshold=2400 -XX:Tier4CompileThreshold=60000
-  -XX:Tier4BackEdgeThreshold=160000 -XX:MaxInlineLevel=9 -XX:FreqInlineSize=120 -XX:InlineSmallCode=1000
-  # C1 compiles a method that the start-up cache knows after 256 calls, which most start-up code never reaches. The method
-  # moves on towards C2 after 16,000 calls.
-  -XX:+UnlockDiagnosticVMOptions -XX:Tier0InvokeNotifyFreqLog=8 -XX:Tier2InvokeNotifyFreqLog=14 -XX:Tier2ProfileDelayFactor=50
+  -XX:MaxInlineLevel=9 -XX:FreqInlineSize=120 -XX:InlineSmallCode=1000
+  # C1 compiles a method that the start-up cache knows after 256 calls, which most start-up code never reaches.
+  -XX:+UnlockDiagnosticVMOptions -XX:Tier0InvokeNotifyFreqLog=8
+  # After 2,000 calls C2 compiles it with the cache's profile. Often the JVM cannot use that, and profiles it for 1,000 more.
+  # Higher numbers would leave a single client with slow code for minutes, because much of it runs once per batch.
+  -XX:Tier2ProfileDelayFactor=5 -XX:Tier4InvocationThreshold=1000 -XX:Tier4MinInvocationThreshold=250
+  -XX:Tier4CompileThreshold=4000
   # Map the cache at its original address: nothing is relocated, and members share its pages.
   -XX:ArchiveRelocationMode=0
   # Netty's JFR events would load the flight recorder.
