@@ -202,7 +202,6 @@ final class Fabric8Test {
 
   @Test
   void writesWithoutAVersion_neverConflict() throws InterruptedException, ExecutionException {
-    client.resource(map("busy", Map.of())).create();
     var writes = new ArrayList<Future<?>>();
     try (var writers = Executors.newFixedThreadPool(16)) {
       for (int i = 0; i < 160; i++) {

@@ -55,11 +55,13 @@ final class Writes {
       throw ApiException.badRequest("resourceVersion should not be set on objects to be created");
     }
     checkNamespace(object, namespace);
-    return insert(object, type, namespace, options, null);
+    return insert(object, type, namespace, options, null)
+        .orElseThrow(() -> ApiException.alreadyExists(type, Json.text(object, "metadata", "name")));
   }
 
-  /// Stores a new object. `applied` is the field manager if this is a server-side apply.
-  private ObjectNode insert(
+  /// Stores a new object, or returns empty if its name is taken. `applied` is the field manager if
+  /// this is a server-side apply.
+  private Optional<ObjectNode> insert(
       ObjectNode object,
       ResourceType type,
       String namespace,
@@ -82,17 +84,14 @@ final class Writes {
     String name = Json.text(object, "metadata", "name");
     var key = new ObjectKey(type.storage(), type.namespaced() ? namespace : "", name);
     if (options.dryRun()) {
-      if (store.get(key).isPresent()) {
-        throw ApiException.alreadyExists(type, name);
-      }
-      return object;
+      return store.get(key).isPresent() ? Optional.empty() : Optional.of(object);
     }
     return switch (store.create(key, object)) {
       case WriteResult.Done done -> {
         rules.created(type, done.stored().object());
-        yield done.stored().object();
+        yield Optional.of(done.stored().object());
       }
-      case WriteResult.Stale _ -> throw ApiException.alreadyExists(type, name);
+      case WriteResult.Stale _ -> Optional.empty();
     };
   }
 
@@ -193,14 +192,14 @@ final class Writes {
       Optional<ObjectNode> done =
           live.isPresent()
               ? applyOn(live.get(), target, applied, apply.force(), options)
-              : Optional.of(applyNew(target, applied, apply.force(), options));
+              : applyNew(target, applied, apply.force(), options);
       if (done.isPresent()) {
         return done.get();
       }
     }
   }
 
-  private ObjectNode applyNew(
+  private Optional<ObjectNode> applyNew(
       ObjectRef target, ObjectNode applied, boolean force, WriteOptions options) {
     if (!target.subresource().isEmpty()) {
       throw ApiException.notFound(target.type(), target.name());
