@@ -307,12 +307,16 @@ public final class StepExecutor {
     return new StepOutcome.Made();
   }
 
-  /// Deletes the object only if it has the observed UID, so a recreated object is kept.
+  /// Deletes the object only if it has the observed UID, so a recreated object is kept. The cache
+  /// may not show an earlier deletion yet, which must not be reported twice.
   private static <T extends HasMetadata> StepOutcome delete(
       Resource<T> resource, String name, String uid) {
     T there = resource.get();
     if (there == null || !uid.equals(there.getMetadata().getUid())) {
       return new StepOutcome.NotMade(name + " was deleted or recreated in the meantime");
+    }
+    if (there.isMarkedForDeletion()) {
+      return new StepOutcome.Nothing();
     }
     resource.lockResourceVersion(there.getMetadata().getResourceVersion()).delete();
     return new StepOutcome.Made();

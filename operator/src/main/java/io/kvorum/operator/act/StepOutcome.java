@@ -15,6 +15,6 @@ public sealed interface StepOutcome {
   /// The store rejected the call or did not respond, or the observation was stale.
   record NotMade(String why) implements StepOutcome {}
 
-  /// The step asked for no write.
+  /// The step needed no write.
   record Nothing() implements StepOutcome {}
 }

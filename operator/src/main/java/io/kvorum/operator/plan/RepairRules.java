@@ -25,7 +25,21 @@ final class RepairRules {
               s.clusterRecord().finished(), "spec.replicas is 0, so the operation is cancelled"));
     }
     Stream<Step> pods = s.observed().members().stream().flatMap(RepairRules::stopPod);
-    return Stream.concat(pods, Stream.of(new Step.Done("spec.replicas is 0")));
+    Step last =
+        s.observed().members().stream()
+            .filter(RepairRules::stopsSoon)
+            .findFirst()
+            .<Step>map(member -> new Step.Wait(member.name() + " is stopping"))
+            .orElseGet(() -> new Step.Done("spec.replicas is 0"));
+    return Stream.concat(pods, Stream.of(last));
+  }
+
+  /// A Pod on a lost node may be terminating for ever, so nothing waits for it.
+  private static boolean stopsSoon(ObservedMember member) {
+    return member.pod() instanceof PodState.Present pod
+        && pod.terminating()
+        && pod.node().mayBeReady()
+        && pod.trouble() != PodState.Trouble.STUCK;
   }
 
   private static Stream<Step> stopPod(ObservedMember member) {

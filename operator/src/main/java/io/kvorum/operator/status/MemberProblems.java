@@ -112,8 +112,15 @@ final class MemberProblems {
                 && observed
                     .now()
                     .isBefore(Objects.requireNonNull(operation).startedAt().plus(RESTART_LIMIT))
-            : !cluster.wasFullyFormed() && !isLate(member) && DataSafety.hasData(member);
+            : !cluster.wasFullyFormed()
+                && (isStopping(member) || !isLate(member))
+                && DataSafety.hasData(member);
     return settings.replicas() == 0 || (onItsWay && !hasFailed(member));
+  }
+
+  /// A cluster may be woken before its old Pods have ended. Their age says nothing about the start.
+  private static boolean isStopping(ObservedMember member) {
+    return member.pod() instanceof PodState.Present pod && pod.terminating();
   }
 
   /// A slow start is not a problem yet. A member that is not in the member list cannot run, unless

@@ -158,6 +158,21 @@ final class StepExecutorTest {
     assertThat(server.getRequestCount()).isEqualTo(1);
   }
 
+  @Test
+  void podThatIsBeingDeleted_isNotDeletedAgain() throws InterruptedException {
+    server
+        .expect()
+        .get()
+        .withPath(CORE + "pods/demo-1")
+        .andReturn(
+            200,
+            "{\"metadata\": {\"uid\": \"u\", \"deletionTimestamp\": \"2026-01-01T00:00:00Z\"}}")
+        .always();
+    assertThat(perform(new Step.DeletePod("demo-1", "u", false, "its template has changed")))
+        .isEqualTo(new StepOutcome.Nothing());
+    assertThat(server.getLastRequest().getMethod()).isEqualTo("GET");
+  }
+
   /// What the API has of the cluster itself.
   private void clusterHas(String status) {
     server

@@ -74,6 +74,19 @@ final class StatusBuilderTest {
         .contains("etcdctl auth disable");
   }
 
+  @Test
+  void degraded_staysFalse_ifAClusterIsWokenWhileItsOldPodTerminates() {
+    var silent = new MemberHealth.Silent("refused");
+    var members =
+        List.of(member(1, StoreMemberRecord.Phase.VOTER, pod(0, Trouble.NONE, true), silent));
+    var old = new ClusterView.Details("", "", 0, 0, List.of(), "", Instant.EPOCH.minusSeconds(600));
+
+    assertThat(
+            condition(
+                "Degraded", members, new ReadResult.Unknown<>("no answer"), Map.of("demo-1", old)))
+        .startsWith("False");
+  }
+
   private static String degraded(int restarts, Trouble trouble) {
     return condition("Degraded", restarts, trouble);
   }
@@ -94,6 +107,14 @@ final class StatusBuilderTest {
 
   private static String condition(
       String type, List<ObservedMember> members, ReadResult<List<MemberListEntry>> list) {
+    return condition(type, members, list, Map.of());
+  }
+
+  private static String condition(
+      String type,
+      List<ObservedMember> members,
+      ReadResult<List<MemberListEntry>> list,
+      Map<String, ClusterView.Details> details) {
     var observed =
         new ObservedState(
             Instant.EPOCH,
@@ -111,7 +132,7 @@ final class StatusBuilderTest {
     var status =
         StatusBuilder.of(
             SETTINGS,
-            new ClusterView(observed, Map.of(), Map.of(), Map.of(), TlsState.NONE),
+            new ClusterView(observed, details, Map.of(), Map.of(), TlsState.NONE),
             new StepResult(new Step.Wait("demo-2 starts as a learner"), List.of(), ""),
             1L,
             null);
@@ -137,9 +158,13 @@ final class StatusBuilderTest {
   }
 
   private static PodState pod(int restarts, Trouble trouble) {
+    return pod(restarts, trouble, false);
+  }
+
+  private static PodState pod(int restarts, Trouble trouble, boolean terminating) {
     return new PodState.Present(
         "u",
-        false,
+        terminating,
         PodState.Phase.RUNNING,
         restarts == 0 && trouble == Trouble.NONE,
         "t",
