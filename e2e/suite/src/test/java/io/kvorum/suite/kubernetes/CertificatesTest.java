@@ -2,11 +2,13 @@ package io.kvorum.suite.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.testkit.Certificates;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -172,14 +174,31 @@ final class CertificatesTest {
         .contains('"' + kubernetes.storeCluster("secure").at("/status/version").asText() + '"');
     String authority = field("secure-client-app", "ca.crt");
 
-    kubernetes.kubectl("delete", "secret", "secure-client-ca");
+    List<JsonNode> states =
+        kubernetes.statesDuring(
+            List.of("secure"),
+            () -> {
+              kubernetes.kubectl("delete", "secret", "secure-client-ca");
+              Kubernetes.await(
+                  "the former authority is no longer trusted",
+                  TrialCluster.SETTLES,
+                  () ->
+                      !decoded(field("secure-client-bundle", "ca.crt"))
+                          .contains(decoded(authority)));
+              kubernetes.awaitCondition("secure", "Ready", "");
+            });
 
-    kubernetes.awaitCondition("secure", "Reconciling", "");
-    kubernetes.awaitCondition("secure", "Ready", "");
+    assertThat(states)
+        .extracting(state -> Kubernetes.condition(state, "Reconciling").path("status").asText())
+        .contains("True");
     assertThat(field("secure-client-bundle", "ca.crt"))
         .isNotEqualTo(authority)
         .isEqualTo(field("secure-client-app", "ca.crt"));
     assertThat(version(application(folder))).contains("etcdserver");
+  }
+
+  private static String decoded(String base64) {
+    return new String(Base64.getDecoder().decode(base64), StandardCharsets.US_ASCII);
   }
 
   /// A curl with the certificate that the operator has made for applications.

@@ -112,6 +112,8 @@ final class LostQuorumTest {
 
   /// Holds a member, and makes writes that it will never have. Returns the last revision.
   private long writeWithout(String held, String other) {
+    // The plugin refuses while the status shows another member as busy with the test's data.
+    kubernetes.awaitSettled("lost", 3, BOUND);
     plugin("hold", held);
     trial.awaitReason(CLUSTER, "Held");
     Kubernetes.await(

@@ -63,6 +63,8 @@ final class PluginTest {
       logs.awaitLine("plugged-3 {", BOUND);
     }
     assertThat(run("members", "plugged")).contains("plugged-2", "plugged-3");
+    Kubernetes.await(
+        "the replaced Pod has ended", BOUND, () -> kubernetes.pod("plugged-1").isMissingNode());
     assertThat(run("logs", "plugged", "--tail", "1")).hasLineCount(2);
 
     Path report = folder.resolve("report.zip");

@@ -188,8 +188,17 @@ final class TrialCluster implements AutoCloseable {
     return new AvailabilityProbe(endpoints::get, rows);
   }
 
+  /// Waits until the status names a leader. It names none during an election.
   String leader() {
-    return field("/status/leader");
+    var leader = new AtomicReference<>("");
+    Kubernetes.await(
+        name + " has a leader",
+        SETTLES,
+        () -> {
+          leader.set(field("/status/leader"));
+          return !leader.get().isEmpty();
+        });
+    return leader.get();
   }
 
   /// A member that does not lead.
