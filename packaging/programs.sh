@@ -13,8 +13,7 @@ node_flags=(
   -XX:+UnlockDiagnosticVMOptions -XX:Tier0InvokeNotifyFreqLog=8
   # After 2,000 calls C2 compiles it with the cache's profile. Often the JVM cannot use that, and profiles it for 1,000 more.
   # Higher numbers would leave a single client with slow code for minutes, because much of it runs once per batch.
-  -XX:Tier2ProfileDelayFactor=5 -XX:Tier4InvocationThreshold=1000 -XX:Tier4MinInvocationThreshold=250
-  -XX:Tier4CompileThreshold=4000
+  -XX:Tier2ProfileDelayFactor=10 -XX:Tier4InvocationThreshold=1000
   # Map the cache at its original address: nothing is relocated, and members share its pages.
   -XX:ArchiveRelocationMode=0
   # Netty's JFR events would load the flight recorder.

@@ -5,11 +5,10 @@
 # leads, adds a member, and serves every kind of request.
 
 # Extra flags for the training run only. In `rehearse`, C1 compiles whatever runs a few times and C2 compiles nothing, so later
-# members skip the slow profiling tier. In `exercise`, C2 has the JVM's default thresholds, so that it finishes in time.
+# members skip the slow profiling tier. In `exercise`, C2 waits as long as by default, which gives better profiles.
 rehearse_flags=(-XX:Tier0InvokeNotifyFreqLog=5 -XX:Tier3InvocationThreshold=30 -XX:Tier3LoadFeedback=1000
   -XX:TieredCompileTaskTimeout=10000 -XX:Tier4{Invocation,MinInvocation,Compile,BackEdge}Threshold=1000000000)
-exercise_flags=(-XX:Tier4InvocationThreshold=5000 -XX:Tier4MinInvocationThreshold=600 -XX:Tier4CompileThreshold=15000
-  -XX:Tier4BackEdgeThreshold=40000)
+exercise_flags=(-XX:Tier4InvocationThreshold=5000)
 
 # Waits at most $1 seconds for a command to succeed, trying ten times a second.
 await() {
