@@ -287,7 +287,7 @@ final class Node {
         yield ExitCode.GRACEFUL;
       }
       case End.Stopped(StopReason reason) -> {
-        // The reason must stay the last line of the log, where people and Kubernetes look for it.
+        // The reason comes first, because closing may hang.
         ExitCode code = exitCode(reason);
         member.close(false);
         yield code;
@@ -326,20 +326,17 @@ final class Node {
         .orElseGet(() -> logExitReason(ExitCode.INTERNAL, "a bug in Kvorum", unexpected));
   }
 
-  /// Logs one line that says why the run ends and what to do. It also sets an exit deadline, so
-  /// that nothing can block the exit, not even a stalled log reader.
+  /// Ends the log with a line that says why the run ends and what to do. It also sets an exit
+  /// deadline, so that nothing can block the exit, not even a stalled log reader.
   private static ExitCode logExitReason(
       ExitCode code, @Nullable String why, @Nullable Throwable cause) {
     ProcessExit.atLatest(code);
-    Logs.silenceLibraries();
     LoggingEventBuilder line = log.atError().addKeyValue("exit-code", code.code());
     if (!code.remedy().isEmpty()) {
       line = line.addKeyValue("what-to-do", code.remedy());
     }
-    if (cause != null) {
-      line = line.setCause(cause);
-    }
-    line.log(why);
+    LoggingEventBuilder last = cause == null ? line : line.setCause(cause);
+    Logs.endWith(() -> last.log(why));
     return code;
   }
 

@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.slf4j.LoggerFactory;
 
 /// A process with everything but a store: its member joins at once, answers every range with
 /// nothing, and ends as the key that was asked for last says (`removed`, `disk`, `defect`, `hang`).
@@ -100,6 +101,7 @@ public final class FakeMemberMain {
         java.util.concurrent.locks.LockSupport.park();
       }
       front.close(graceful ? 1_000 : 0);
+      LoggerFactory.getLogger(TrialMember.class).info("a member's parts log until they are closed");
     }
 
     @Override

@@ -23,6 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The process as whoever starts it sees it: what it prints, which signals it hears, and the codes
@@ -236,19 +237,19 @@ final class ProcessTest {
     assertThat(again.errors()).contains("was removed from its cluster and cannot run again");
   }
 
-  @Test
-  void failures_haveTheirCodes() {
+  @ParameterizedTest
+  @CsvSource({
+    "disk, 74, 'the disk failed: no space left'",
+    "defect, 70, a bug in Kvorum",
+    "removed, 65, this member was removed"
+  })
+  void failure_hasItsCode_andTheLastLine(String failure, int code, String reason) {
     String address = Loopback.next(2379, 2380);
     try (Program node = trial(address).start()) {
       awaitServing(node, address);
-      ask(address, "disk");
-      assertThat(node.awaitExit(BOUND)).isEqualTo(74);
-      assertThat(node.errors()).contains("the disk failed", "no space left");
-    }
-    try (Program node = trial(address).start()) {
-      awaitServing(node, address);
-      ask(address, "defect");
-      assertThat(node.awaitExit(BOUND)).isEqualTo(70);
+      ask(address, failure);
+      assertThat(node.awaitExit(BOUND)).isEqualTo(code);
+      assertThat(node.errors().lines().toList().getLast()).contains(reason, "what-to-do");
     }
   }
 

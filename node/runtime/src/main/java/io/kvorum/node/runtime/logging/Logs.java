@@ -68,10 +68,17 @@ public final class Logs {
     context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).setLevel(level(level));
   }
 
-  /// Mutes library loggers during a fatal exit. Their errors only repeat the failure, and the line
-  /// with the remedy should come last. A line that is being written completes before this returns.
-  public static void silenceLibraries() {
-    Output.silenceLibraries();
+  /// Runs `lastLine` and drops all that is logged afterwards. People and Kubernetes look for the
+  /// reason of an exit in the last line, but other threads log until the process ends.
+  public static void endWith(Runnable lastLine) {
+    Output.WRITING.lock();
+    try {
+      Output.hasEnded = false;
+      lastLine.run();
+    } finally {
+      Output.hasEnded = true;
+      Output.WRITING.unlock();
+    }
   }
 
   private static OutputStreamAppender<ILoggingEvent> appender(
@@ -90,26 +97,16 @@ public final class Logs {
     return appender;
   }
 
-  /// Serializes writes, and drops library lines once they are muted.
+  /// Serializes writes, and drops them once the log has ended.
   private static final class Output extends OutputStreamAppender<ILoggingEvent> {
     private static final ReentrantLock WRITING = new ReentrantLock();
-    private static boolean librariesAreSilent;
-
-    static void silenceLibraries() {
-      WRITING.lock();
-      try {
-        librariesAreSilent = true;
-      } finally {
-        WRITING.unlock();
-      }
-    }
+    private static boolean hasEnded;
 
     @Override
     protected void append(ILoggingEvent event) {
       WRITING.lock();
       try {
-        if (!librariesAreSilent
-            || LIBRARIES.stream().noneMatch(event.getLoggerName()::startsWith)) {
+        if (!hasEnded) {
           super.append(event);
         }
       } finally {
