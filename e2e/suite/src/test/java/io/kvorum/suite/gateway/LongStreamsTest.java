@@ -114,7 +114,7 @@ final class LongStreamsTest {
         }
       }
     }
-    assertThat(member.lastWords()).doesNotContain("OutOfMemoryError", "defect");
+    member.assertNoCrash();
   }
 
   private static void put(String key, String value) throws Exception {

@@ -254,8 +254,7 @@ final class HostileClientsTest {
         .isEqualTo("{\"health\":\"true\",\"reason\":\"\"}");
     assertThat(cluster.succeed("put", "still", "here")).isEqualTo("OK\n");
     assertThat(cluster.succeed("get", "still")).isEqualTo("still\nhere\n");
-    assertThat(cluster.lastWords())
-        .doesNotContain("defect", "OutOfMemoryError", "Invariant", "StackOverflow");
+    cluster.assertNoCrash();
     String resident =
         Http.get("http://" + cluster.endpoints() + "/metrics")
             .body()

@@ -109,7 +109,7 @@ final class BackupTest {
       hash = contents.hash(revision);
       save(from, backup);
       assertThat(contents.count()).isEqualTo(MANY_KEYS);
-      assertThat(from.lastWords()).doesNotContain("OutOfMemoryError");
+      from.assertNoCrash();
     }
     assertThat(status(backup)).contains("\"revision\":" + revision + ",");
     try (var etcd = new MemberCluster(Product.ETCD, dir("to"), 1)) {

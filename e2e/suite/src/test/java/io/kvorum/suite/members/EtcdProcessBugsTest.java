@@ -220,7 +220,7 @@ final class EtcdProcessBugsTest {
       unread.forEach(Unread::cancel);
       Await.until(
           "who has left gives room back", BOUND, () -> kv.range(range(40)).getKvsCount() == 40);
-      assertThat(cluster.lastWords()).doesNotContain("OutOfMemoryError", "defect");
+      cluster.assertNoCrash();
     }
   }
 

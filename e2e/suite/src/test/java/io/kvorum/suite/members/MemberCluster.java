@@ -124,6 +124,12 @@ public final class MemberCluster implements AutoCloseable {
     return members.stream().allMatch(member -> member.program().isAlive());
   }
 
+  /// Fails if a member has ended, as it does on a bug, or if one of its threads met an error.
+  public void assertNoCrash() {
+    assertThat(isAlive()).as(this::lastWords).isTrue();
+    assertThat(lastWords()).doesNotContain("OutOfMemoryError", "Invariant", "StackOverflow");
+  }
+
   /// What the members wrote last on standard error.
   public String lastWords() {
     return members.stream()

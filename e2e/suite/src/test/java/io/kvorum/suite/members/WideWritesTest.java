@@ -102,7 +102,7 @@ final class WideWritesTest {
       assertThat(whole.reason())
           .contains("more events than this member has memory for; set the watch's fragment option");
       assertSameEverywhere(cluster, client.put("last", "one"));
-      assertThat(cluster.lastWords()).doesNotContain("OutOfMemoryError", "defect");
+      cluster.assertNoCrash();
     }
   }
 
