@@ -74,6 +74,13 @@ class SimulationTest {
     Simulation.run(1_005_645_065_956L, PlantedBug.NONE);
   }
 
+  /// After a power loss, a learner did not know of its promotion, and its log was too long to vote
+  /// for the only other member. `RestartDuringChangeTest` has all such cases.
+  @Test
+  void promotedLearner_withTheLongestLog_campaigns() {
+    Simulation.run(1_076_688_744_236L, PlantedBug.NONE);
+  }
+
   /// A new leader ended leases by what it had applied when it was elected, not by what its
   /// predecessor had told their holders.
   @Test

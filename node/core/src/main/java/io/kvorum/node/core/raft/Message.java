@@ -10,7 +10,11 @@ public sealed interface Message {
   long term();
 
   /// Asks whether the receiver would vote for the sender in `term`, which nobody has entered yet.
-  record PreVoteRequest(long term, LogPosition last) implements Message {}
+  ///
+  /// @param committed the last position that the sender knows to be committed. The receiver may not
+  ///   know that its own promotion is committed. If its log is too long to grant the vote that the
+  ///   sender needs, it must campaign itself
+  record PreVoteRequest(long term, LogPosition last, LogPosition committed) implements Message {}
 
   /// Answers a [PreVoteRequest].
   ///

@@ -14,7 +14,8 @@ final class PreCandidate implements Role {
   }
 
   void begin() {
-    Message request = new Message.PreVoteRequest(raft.term() + 1, raft.log.last());
+    Message request =
+        new Message.PreVoteRequest(raft.term() + 1, raft.log.last(), raft.log.committedPosition());
     raft.sendToOtherVoters(request);
     count(raft.config.self(), true);
   }

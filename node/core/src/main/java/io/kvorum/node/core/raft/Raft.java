@@ -64,7 +64,9 @@ public final class Raft {
     if (from.equals(config.self()) || isReplyFromNonMember(from, message)) {
       return;
     }
-    if (message instanceof Message.PreVoteReply reply) {
+    if (message instanceof Message.PreVoteRequest request) {
+      learnCommitted(request.committed());
+    } else if (message instanceof Message.PreVoteReply reply) {
       learnCommitted(reply.committed());
     }
     if (message.term() > term && !mayRaiseTerm(from, message)) {

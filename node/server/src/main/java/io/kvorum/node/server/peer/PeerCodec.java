@@ -75,9 +75,12 @@ final class PeerCodec {
   private static void write(Letter.Builder letter, Message message) {
     long term = message.term();
     switch (message) {
-      case Message.PreVoteRequest(_, LogPosition last) ->
+      case Message.PreVoteRequest(_, LogPosition last, LogPosition committed) ->
           letter.setPreVoteRequest(
-              PreVoteRequest.newBuilder().setTerm(term).setLast(position(last)));
+              PreVoteRequest.newBuilder()
+                  .setTerm(term)
+                  .setLast(position(last))
+                  .setCommitted(position(committed)));
       case Message.PreVoteReply(_, boolean granted, LogPosition committed) ->
           letter.setPreVoteReply(
               PreVoteReply.newBuilder()
@@ -209,7 +212,8 @@ final class PeerCodec {
     return switch (letter.getBodyCase()) {
       case PRE_VOTE_REQUEST -> {
         PreVoteRequest request = letter.getPreVoteRequest();
-        yield new Message.PreVoteRequest(request.getTerm(), position(request.getLast()));
+        yield new Message.PreVoteRequest(
+            request.getTerm(), position(request.getLast()), position(request.getCommitted()));
       }
       case PRE_VOTE_REPLY -> {
         PreVoteReply reply = letter.getPreVoteReply();

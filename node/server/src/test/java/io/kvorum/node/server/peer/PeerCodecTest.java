@@ -19,6 +19,13 @@ final class PeerCodecTest {
 
   private static final LogPosition AT = new LogPosition(2, 5);
 
+  @Test
+  void preVoteRequest_carriesTheCommittedPosition() {
+    var request =
+        new PeerMessage.Consensus(new Message.PreVoteRequest(3, AT, new LogPosition(1, 4)));
+    assertThat(PeerCodec.read(PeerCodec.write(request))).isEqualTo(request);
+  }
+
   /// Anything else would cost the log a stack trace, and would not name the sender.
   @Test
   void letterWithAnyByteAltered_isReadOrRefused() {
