@@ -32,6 +32,9 @@ final class LivenessChecker {
   private int nextLease = FIRST_LEASE;
   private @Nullable ClientOperation underWay;
 
+  /// Decided only after a whole wait, in which the members could learn all that is left to know.
+  private boolean isLastChangeLost;
+
   LivenessChecker(Simulation simulation) {
     this.simulation = simulation;
   }
@@ -97,7 +100,10 @@ final class LivenessChecker {
   /// Whether a quorum remains without the members that lost their logs. If not, no progress is
   /// required.
   private boolean hasQuorum() {
-    Membership members = newestMembership();
+    return !isLastChangeLost && hasQuorum(newestMembership());
+  }
+
+  private boolean hasQuorum(Membership members) {
     if (members.voters().isEmpty()) {
       return simulation.machines().stream().noneMatch(SimulatedMachine::isBroken);
     }
@@ -115,7 +121,20 @@ final class LivenessChecker {
       }
       simulation.pass(1);
     }
-    throw new Invariant.Violation("liveness: " + goal + " within " + MAX_TICKS + " ticks");
+    isLastChangeLost = isStuckBeforeLastChange();
+    if (!isLastChangeLost) {
+      throw new Invariant.Violation("liveness: " + goal + " within " + MAX_TICKS + " ticks");
+    }
+  }
+
+  /// Whether a lost log held the only proof that the last change is committed. The others then keep
+  /// an older membership, in which that loss may have cost the quorum.
+  private boolean isStuckBeforeLastChange() {
+    Membership newest = newestMembership();
+    return !currentMembers().isEmpty()
+        && simulation.processes().stream()
+            .noneMatch(process -> process.status().membership().equals(newest))
+        && currentMembers().stream().noneMatch(process -> hasQuorum(process.status().membership()));
   }
 
   /// Retries a refused write, because the leader may be about to be deposed.

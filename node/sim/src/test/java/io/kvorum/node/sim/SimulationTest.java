@@ -81,6 +81,13 @@ class SimulationTest {
     Simulation.run(1_076_688_744_236L, PlantedBug.NONE);
   }
 
+  /// One of two voters removed itself and lost its log before the other had heard of the commit.
+  /// Progress was demanded, though the other had no quorum by all that it could know.
+  @Test
+  void removalThatOnlyALostLogKnew_demandsNoProgress() {
+    Simulation.run(940_239_287_155L, PlantedBug.NONE);
+  }
+
   /// A new leader ended leases by what it had applied when it was elected, not by what its
   /// predecessor had told their holders.
   @Test
