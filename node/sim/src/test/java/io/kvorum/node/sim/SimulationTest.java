@@ -86,6 +86,8 @@ class SimulationTest {
   @Test
   void removalThatOnlyALostLogKnew_demandsNoProgress() {
     Simulation.run(940_239_287_155L, PlantedBug.NONE);
+    // The other had known of the commit, but crashed before that was on its disk.
+    Simulation.run(940_239_385_072L, PlantedBug.NONE);
   }
 
   /// A new leader ended leases by what it had applied when it was elected, not by what its
