@@ -75,7 +75,7 @@ class SimulationTest {
   }
 
   /// After a power loss, a learner did not know of its promotion, and its log was too long to vote
-  /// for the only other member. `RestartDuringChangeTest` has all such cases.
+  /// for the only other member. `RestartDuringChangeTest` tries related cases.
   @Test
   void promotedLearner_withTheLongestLog_campaigns() {
     Simulation.run(1_076_688_744_236L, PlantedBug.NONE);
