@@ -30,7 +30,7 @@ public final class Http2Bytes {
 
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
-  Http2Bytes() {
+  public Http2Bytes() {
     out.writeBytes(PREFACE);
     frame(SETTINGS, 0, 0, new byte[0]);
   }
@@ -94,7 +94,7 @@ public final class Http2Bytes {
   }
 
   /// Writes and clears the buffered frames.
-  void drainTo(OutputStream connection) throws IOException {
+  public void drainTo(OutputStream connection) throws IOException {
     out.writeTo(connection);
     out.reset();
   }

@@ -28,6 +28,16 @@ final class RecordingFront implements ClientFront {
   }
 
   @Override
+  public void drain(long refuseMillis) {
+    front.drain(refuseMillis);
+  }
+
+  @Override
+  public boolean isDrained(boolean butOne) {
+    return front.isDrained(butOne);
+  }
+
+  @Override
   public void close(long deadlineMillis) {
     front.close(deadlineMillis);
   }

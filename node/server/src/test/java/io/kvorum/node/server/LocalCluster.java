@@ -362,6 +362,14 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     @Override
+    public void drain(long refuseMillis) {}
+
+    @Override
+    public boolean isDrained(boolean butOne) {
+      return true;
+    }
+
+    @Override
     public boolean isShortOfMemory() {
       return false;
     }

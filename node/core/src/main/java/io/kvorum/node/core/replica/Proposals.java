@@ -171,6 +171,17 @@ final class Proposals {
     return waiting.origin instanceof Origin.Local(Caller caller) ? caller : null;
   }
 
+  /// Removes the proposals of this change and returns their local callers.
+  List<Caller> takeAskingFor(MembershipRequest change) {
+    var callers = new ArrayList<Caller>();
+    for (Waiting waiting : List.copyOf(own.values())) {
+      if (change.equals(waiting.change) && take(waiting.id) instanceof Caller caller) {
+        callers.add(caller);
+      }
+    }
+    return callers;
+  }
+
   /// Removes the proposals whose deadline has passed.
   void takeExpired(long tick, Consumer<Waiting> expired) {
     Iterator<Waiting> oldest = own.values().iterator();

@@ -337,6 +337,15 @@ public final class Replica {
     }
   }
 
+  /// A peer reports that this member was removed. This member may never learn that the entry is
+  /// committed, so a caller who asked for the removal is answered now.
+  public void removalReported() {
+    var removal = new MembershipRequest.Remove(config.self());
+    if (cluster.apply(removal, config.maxLearners()) instanceof Cluster.Change.Accepted done) {
+      answerAll(proposals.takeAskingFor(removal), new Answer.MembersChanged(done.after()));
+    }
+  }
+
   /// Advances the clock by one tick.
   public void tick() {
     if (stopped) {
@@ -634,6 +643,15 @@ public final class Replica {
         && applied >= knownToOthers
         && cluster.members().size() == 1
         && cluster.isVoter(config.self());
+  }
+
+  /// Whether the member is this one or a connected one, and its removal would be proposed now.
+  public boolean mayRemoveRunning(MemberId member) {
+    var removal = new MembershipRequest.Remove(member);
+    return (member.equals(config.self()) || contacts.isConnected(member))
+        && !leadership.leader().isNone()
+        && cluster.refusal(removal, config.maxLearners()).isEmpty()
+        && admission.refusal(removal, cluster, tick).isEmpty();
   }
 
   public Leadership leadership() {

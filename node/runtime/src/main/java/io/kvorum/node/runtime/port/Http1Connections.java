@@ -6,13 +6,9 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPipeline;
-import io.netty.channel.group.ChannelGroup;
-import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.flow.FlowControlHandler;
-import io.netty.util.concurrent.GlobalEventExecutor;
-import java.util.concurrent.TimeUnit;
 
 /// Sets up HTTP/1.1 connections and their limits.
 final class Http1Connections {
@@ -24,9 +20,6 @@ final class Http1Connections {
   private static final int MAX_HEADER_BYTES = 16 * 1024;
 
   private final ClientTimeouts timeouts;
-  private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
-
-  private volatile boolean draining;
 
   Http1Connections(ClientTimeouts timeouts) {
     this.timeouts = timeouts;
@@ -34,11 +27,6 @@ final class Http1Connections {
 
   /// Adds the HTTP/1.1 handlers after a handler that is about to remove itself.
   void install(ChannelHandlerContext ctx, HttpPages pages) {
-    if (draining) {
-      var _ = ctx.close();
-      return;
-    }
-    open.add(ctx.channel());
     // Read each message on demand, so that the next request waits in the socket.
     ctx.channel().config().setAutoRead(false);
     ctx.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
@@ -63,13 +51,5 @@ final class Http1Connections {
       pipeline.addAfter(last, null, next);
       last = pipeline.context(next).name();
     }
-  }
-
-  /// Stops accepting requests, and gives those in flight a grace period.
-  void drain(long graceMillis) {
-    draining = true;
-    open.forEach(channel -> channel.pipeline().fireUserEventTriggered(Http1Handler.Drain.NOW));
-    open.newCloseFuture().awaitUninterruptibly(graceMillis, TimeUnit.MILLISECONDS);
-    open.close().awaitUninterruptibly(graceMillis, TimeUnit.MILLISECONDS);
   }
 }

@@ -55,6 +55,7 @@ final class PortProtocols {
 
   private final @Nullable HttpPages pages;
   private final Http1Connections http1;
+  private final OpenConnections open;
   private final OpenExchanges exchanges;
   private final @Nullable ServerTls tls;
   private final HandshakeSteps handshakes;
@@ -71,7 +72,7 @@ final class PortProtocols {
   /// @param memory the request budget, shared with other ports
   PortProtocols(
       @Nullable HttpPages pages,
-      Http1Connections http1,
+      OpenConnections open,
       OpenExchanges exchanges,
       @Nullable ServerTls tls,
       HandshakeSteps handshakes,
@@ -83,7 +84,8 @@ final class PortProtocols {
     this.maxMessageBytes = maxMessageBytes;
     this.memory = memory;
     this.pages = pages;
-    this.http1 = http1;
+    this.http1 = new Http1Connections(timeouts);
+    this.open = open;
     this.exchanges = exchanges;
     this.tls = tls;
     this.handshakes = handshakes;
@@ -223,6 +225,10 @@ final class PortProtocols {
     }
 
     private void configureHttp2(ChannelHandlerContext ctx) {
+      if (!open.addHttp2(ctx.channel(), grpcHandler.connection())) {
+        hangUp(ctx);
+        return;
+      }
       Attributes.Builder attributes =
           Attributes.newBuilder()
               .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, ctx.channel().localAddress())
@@ -235,7 +241,8 @@ final class PortProtocols {
       }
       ctx.pipeline()
           .addAfter(
-              ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpcHandler));
+              ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpcHandler))
+          .addAfter(ctx.name(), null, new NoCancellations());
       // On this event the negotiation handler replaces itself with gRPC's handler. Only then may
       // this handler be removed, which passes on the buffered bytes.
       ctx.fireUserEventTriggered(
@@ -245,7 +252,7 @@ final class PortProtocols {
     }
 
     private void configureHttp1(ChannelHandlerContext ctx) {
-      if (pages == null) {
+      if (pages == null || !open.addHttp1(ctx.channel())) {
         hangUp(ctx);
         return;
       }

@@ -59,7 +59,7 @@ public final class Ports {
   private final RequestMemory memory;
   private final ConnectionMemory held;
   private final ConnectionLimit connections;
-  private final Http1Connections http1;
+  private final OpenConnections clients = new OpenConnections();
   private final OpenExchanges exchanges = new OpenExchanges();
   private final Executor handshakeThreads = HandshakeSteps.newThreads();
   private final List<Server> servers = new ArrayList<>();
@@ -99,7 +99,6 @@ public final class Ports {
     long capacity = Math.max(Runtime.getRuntime().maxMemory() / 2, 2L * limits.maxMessageBytes());
     this.held = new ConnectionMemory(capacity);
     this.connections = new ConnectionLimit("clients", OpenFiles.ofProcess().ofClients(), held);
-    this.http1 = new Http1Connections(timeouts);
   }
 
   /// Opens a port.
@@ -112,7 +111,7 @@ public final class Ports {
     var protocols =
         new PortProtocols(
             content.pages(),
-            http1,
+            clients,
             exchanges,
             listener.secure() ? tls : null,
             new HandshakeSteps(handshakeThreads),
@@ -134,7 +133,7 @@ public final class Ports {
                 connections.listeners(sockets, content.services().isEmpty() ? SPARE_FOR_PROBES : 0))
             .directExecutor()
             .addServices(content.services().stream().map(RequestDecoding::of).toList())
-            .addStreamTracerFactory(metrics)
+            .addStreamTracerFactory(NoCancellations.withoutDeadlines(metrics))
             // HTTP/1.1 connections never complete gRPC's handshake. They have their own timeouts.
             .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)
             .maxInboundMessageSize(limits.maxMessageBytes())
@@ -173,6 +172,19 @@ public final class Ports {
     return duration.toNanos();
   }
 
+  /// Asks all clients to finish their calls and leave, and refuses new ones for this long.
+  public void drain(long refuseMillis) {
+    exchanges.drain();
+    clients.drain(refuseMillis);
+  }
+
+  /// Whether all clients have left after a [#drain]. It may block briefly.
+  ///
+  /// @param butOne whether one call may still be open
+  public boolean isDrained(boolean butOne) {
+    return clients.isDrained(butOne);
+  }
+
   /// Stops accepting connections, waits until the deadline for open calls, then closes.
   public void close(long deadlineMillis) {
     List<Server> open;
@@ -180,10 +192,12 @@ public final class Ports {
       open = List.copyOf(servers);
       servers.clear();
     }
-    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(deadlineMillis);
-    // Drain HTTP/1.1 first: gRPC's shutdown immediately closes non-gRPC connections.
-    exchanges.drain();
-    http1.drain(Math.min(deadlineMillis, HTTP_DRAIN_MILLIS));
+    long now = System.nanoTime();
+    long deadline = now + TimeUnit.MILLISECONDS.toNanos(deadlineMillis);
+    drain(Integer.MAX_VALUE);
+    // Wait for HTTP/1.1 first: gRPC's shutdown immediately closes non-gRPC connections.
+    clients.closeHttp1(
+        now + TimeUnit.MILLISECONDS.toNanos(Math.min(deadlineMillis, HTTP_DRAIN_MILLIS)));
     open.forEach(Server::shutdown);
     for (Server server : open) {
       terminate(server, deadline);

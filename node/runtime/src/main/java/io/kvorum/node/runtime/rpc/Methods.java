@@ -1,9 +1,11 @@
 package io.kvorum.node.runtime.rpc;
 
+import io.grpc.Status;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /// Every gRPC method that clients can call, and how members and proxies treat it.
@@ -131,6 +133,14 @@ public final class Methods {
   private static final Method UNLISTED =
       new Method("", Callers.ROOT, false, Proxying.FORWARD, List.of());
 
+  /// The writes that etcd's Go client or jetcd repeats after Unavailable, and whose second attempt
+  /// would have another effect or answer.
+  private static final Set<String> REPEATED_IF_UNAVAILABLE =
+      Set.of(
+          "etcdserverpb.KV/Compact",
+          "etcdserverpb.Lease/LeaseGrant",
+          "etcdserverpb.Lease/LeaseRevoke");
+
   private Methods() {}
 
   /// All rows, in no particular order.
@@ -146,6 +156,16 @@ public final class Methods {
   /// Whether the peer port refuses this method and points the caller to the client port.
   public static boolean isRefusedOnPeerPort(String name) {
     return BY_NAME.containsKey(name) && !name.startsWith(HEALTH);
+  }
+
+  /// Returns the status to end a call with. Unavailable becomes Unknown, with the same text, if a
+  /// client would otherwise repeat a write that may have taken effect. "No leader" has had none.
+  static Status notRepeated(String name, Status status) {
+    boolean repeated =
+        status.getCode() == Status.Code.UNAVAILABLE
+            && REPEATED_IF_UNAVAILABLE.contains(name)
+            && !ApiError.NO_LEADER.text().equals(status.getDescription());
+    return repeated ? Status.UNKNOWN.withDescription(status.getDescription()) : status;
   }
 
   private static Map<String, Method> parse() {

@@ -137,7 +137,7 @@ public final class RequestDecoding {
     @Override
     public void close(Status status, Metadata trailers) {
       if (!ended) {
-        outer.close(status, trailers);
+        outer.close(Methods.notRepeated(method.getFullMethodName(), status), trailers);
       }
     }
 

@@ -37,13 +37,19 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final Backend backend;
   private final RequestIds ids;
   private final PromotionCalls promotions;
+  private final Departures departures;
   private final LongSupplier unixSeconds;
 
   public ClusterService(
-      Backend backend, RequestIds ids, PromotionCalls promotions, LongSupplier unixSeconds) {
+      Backend backend,
+      RequestIds ids,
+      PromotionCalls promotions,
+      Departures departures,
+      LongSupplier unixSeconds) {
     this.backend = backend;
     this.ids = ids;
     this.promotions = promotions;
+    this.departures = departures;
     this.unixSeconds = unixSeconds;
   }
 
@@ -75,14 +81,17 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void memberRemove(
       MemberRemoveRequest request, StreamObserver<MemberRemoveResponse> client) {
-    change(
-        new MembershipRequest.Remove(new MemberId(request.getID())),
-        client,
-        (header, cluster) ->
-            MemberRemoveResponse.newBuilder()
-                .setHeader(header)
-                .addAllMembers(members(cluster))
-                .build());
+    var member = new MemberId(request.getID());
+    var call =
+        new Change<>(
+            backend,
+            client,
+            (header, cluster) ->
+                MemberRemoveResponse.newBuilder()
+                    .setHeader(header)
+                    .addAllMembers(members(cluster))
+                    .build());
+    departures.before(member, () -> submit(new MembershipRequest.Remove(member), call));
   }
 
   @Override

@@ -51,9 +51,18 @@ public final class OpenStreams {
     }
   }
 
+  /// Ends all calls, so that their clients move to another member.
+  public void endAll() {
+    for (Stream stream : List.copyOf(streams)) {
+      if (streams.remove(stream)) {
+        stream.end(ApiError.STOPPED);
+      }
+    }
+  }
+
   /// Ends all calls, including any that are opened later.
   public void stop() {
     stopped = true;
-    List.copyOf(streams).forEach(stream -> stream.end(ApiError.STOPPED));
+    endAll();
   }
 }

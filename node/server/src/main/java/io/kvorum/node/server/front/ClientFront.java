@@ -13,6 +13,14 @@ public interface ClientFront {
   /// @param v2 the pages of the v2 API, used if it is enabled
   void open(List<ServerServiceDefinition> services, HttpPages v2, LocalStatus status);
 
+  /// Asks all clients to finish their calls and leave, and refuses new ones for this long.
+  void drain(long refuseMillis);
+
+  /// Whether all clients have left after a [#drain]. It may block briefly.
+  ///
+  /// @param butOne whether one call may still be open
+  boolean isDrained(boolean butOne);
+
   /// Stops accepting connections, waits until the deadline for open calls, then closes.
   void close(long deadlineMillis);
 

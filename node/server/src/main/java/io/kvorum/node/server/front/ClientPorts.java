@@ -144,6 +144,16 @@ public final class ClientPorts implements ClientFront {
   }
 
   @Override
+  public void drain(long refuseMillis) {
+    ports.drain(refuseMillis);
+  }
+
+  @Override
+  public boolean isDrained(boolean butOne) {
+    return ports.isDrained(butOne);
+  }
+
+  @Override
   public void close(long deadlineMillis) {
     ports.close(deadlineMillis);
   }

@@ -36,7 +36,7 @@ import java.util.function.Consumer;
 /// [StatusRuntimeException].
 ///
 /// The exception has the usual text but the code Unknown, as in etcd's lock and election services.
-/// Only Unavailable is kept, so that clients retry on another member.
+/// So no client repeats a call whose key may have been written.
 final class LocalKvClient {
   private final Parts parts;
   private final Context context = Context.current();
@@ -125,9 +125,9 @@ final class LocalKvClient {
   }
 
   private static StatusRuntimeException passedOn(StatusRuntimeException refused) {
-    return refused.getStatus().getCode() == Status.Code.UNAVAILABLE
-        ? refused
-        : Status.UNKNOWN.withDescription(refused.getStatus().getDescription()).asRuntimeException();
+    return Status.UNKNOWN
+        .withDescription(refused.getStatus().getDescription())
+        .asRuntimeException();
   }
 
   /// The client's side of a call.

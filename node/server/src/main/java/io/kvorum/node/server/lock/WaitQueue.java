@@ -106,16 +106,16 @@ final class WaitQueue {
   }
 
   /// Waits until all keys older than the given one are deleted. It watches only the direct
-  /// predecessor, so a deletion wakes one waiter. If the wait fails, it deletes the given key.
+  /// predecessor, so a deletion wakes one waiter.
+  ///
+  /// If the wait fails, it deletes the given key before the caller hears of it. jetcd repeats the
+  /// call on another member, and a late deletion could take away the lock that it gets there.
   void awaitTurn(ByteString key, long createRevision) throws InterruptedException {
-    boolean done = false;
     try {
       awaitOlder(createRevision);
-      done = true;
-    } finally {
-      if (!done) {
-        store.submitAndForget(leaving(key, createRevision));
-      }
+    } catch (InterruptedException | RuntimeException ended) {
+      store.txn(leaving(key, createRevision));
+      throw ended;
     }
   }
 

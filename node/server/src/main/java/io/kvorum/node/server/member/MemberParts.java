@@ -130,6 +130,7 @@ final class MemberParts {
   final WatchHub hub;
   final Lessor lessor;
   final LeaseRequests leases;
+  final Departure departure;
   final PeerNetwork network;
   final SnapshotSender snapshotSender;
   private final SnapshotFetch snapshotFetch;
@@ -207,13 +208,15 @@ final class MemberParts {
     }
     snapshotSender =
         new SnapshotSender(stateHolder, config.folders().received(), backend.counters());
+    departure = new Departure(config, this, front);
     network =
         new PeerNetwork(
             config,
             raftStage,
             port,
             backend,
-            new PeerNetwork.Hooks(removed, snapshotSender::isReading));
+            new PeerNetwork.Hooks(
+                removed, () -> departure.drain(false), snapshotSender::isReading));
     snapshotFetch =
         new SnapshotFetch(
             stateHolder,
@@ -236,7 +239,8 @@ final class MemberParts {
         new LeaseRequests(
             backend, lessor, raftStage, network.leaderClient(), timing.requestTimeoutMillis());
     clusterService =
-        new ClusterService(backend, ids, network.leaderClient(), MemberParts::unixSeconds);
+        new ClusterService(
+            backend, ids, network.leaderClient(), departure, MemberParts::unixSeconds);
     v2 =
         new V2Api(
             backend,

@@ -4,7 +4,6 @@ import io.kvorum.node.core.raft.Leadership;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.raft.RoleName;
 import io.kvorum.node.core.replica.Cluster;
-import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.core.replica.ReplicaEvents;
 import io.kvorum.node.server.archive.ArchiveDriver;
 import io.kvorum.node.server.config.MemberConfig;
@@ -38,6 +37,9 @@ public final class RunningMember implements Member {
   private static final long SWEEP_MILLIS = 1_000;
 
   private static final long DRAIN_MILLIS = 5_000;
+
+  /// How long the clients get to receive the answer that the member has stopped.
+  private static final long LAST_ANSWERS_MILLIS = 500;
 
   private final MemberConfig config;
   private final ClientFront front;
@@ -275,41 +277,13 @@ public final class RunningMember implements Member {
     stopping.set(true);
     parts.backend.drain();
     if (graceful) {
-      handOver();
-      parts.streams.stop();
+      parts.departure.handOver();
     }
-    front.close(graceful ? DRAIN_MILLIS : 0);
+    parts.streams.stop();
+    // Calls that outlast the drain get an answer before their connections close.
+    long drainMillis = graceful ? DRAIN_MILLIS : 0;
+    parts.raftStage.stopAfter(drainMillis);
+    front.close(drainMillis + LAST_ANSWERS_MILLIS);
     parts.close(graceful);
-  }
-
-  /// Transfers leadership before the stop, so that clients hardly notice.
-  private void handOver() {
-    if (parts.backend.leader().memberId() != self.value()) {
-      return;
-    }
-    if (parts.cluster().membership().voters().size() == 1) {
-      LOG.info("skipped leadership transfer for single voting member cluster");
-      return;
-    }
-    LOG.info("leadership transfer starting");
-    parts.raftStage.post(Replica::maybeHandOver);
-    long electionMillis = (long) config.timing().electionTicks() * config.timing().tickMillis();
-    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(electionMillis);
-    while (parts.backend.leader().memberId() == self.value()) {
-      if (System.nanoTime() - deadline >= 0) {
-        LOG.warn("leadership transfer failed");
-        return;
-      }
-      sleepShortly();
-    }
-    LOG.info("leadership transfer finished");
-  }
-
-  private static void sleepShortly() {
-    try {
-      Thread.sleep(5);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-    }
   }
 }

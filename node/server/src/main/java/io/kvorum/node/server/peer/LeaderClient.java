@@ -10,6 +10,7 @@ import io.kvorum.node.core.kv.model.Outcome;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.proto.peer.ClockReading;
+import io.kvorum.node.proto.peer.DrainRequest;
 import io.kvorum.node.proto.peer.HashStateRequest;
 import io.kvorum.node.proto.peer.PeerGrpc;
 import io.kvorum.node.proto.peer.PromoteRequest;
@@ -97,6 +98,15 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
         leaderId,
         stub -> stub.promote(PromoteRequest.newBuilder().setId(memberId).build()),
         ClusterDescriptionCodec::read);
+  }
+
+  /// Asks a member to send its clients away, and waits this long for it.
+  public CompletableFuture<?> drain(MemberId member, long millis) {
+    var request = DrainRequest.getDefaultInstance();
+    return call(
+        member.value(),
+        stub -> stub.withDeadlineAfter(millis, TimeUnit.MILLISECONDS).drain(request),
+        reply -> reply);
   }
 
   @Override

@@ -15,7 +15,9 @@ import io.kvorum.node.server.stage.RaftStage;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Wires up everything between this member and its peers: the peer service, the links and the calls
@@ -27,19 +29,25 @@ public final class PeerNetwork {
   private final PeerChannels channels;
   private final PeerTransport transport;
   private final LeaderClient leaderClient;
+  private final Hooks hooks;
   private @Nullable PeerService service;
 
   /// Hooks of the network into the member.
   ///
   /// @param onRemoved another member says that this one was removed
+  /// @param drain sends this member's clients away, because another is about to remove it
   /// @param snapshotReaders whether a member is fetching a snapshot from this one
-  public record Hooks(Runnable onRemoved, Predicate<MemberId> snapshotReaders) {}
+  public record Hooks(
+      Runnable onRemoved,
+      Supplier<CompletableFuture<?>> drain,
+      Predicate<MemberId> snapshotReaders) {}
 
   public PeerNetwork(
       MemberConfig config, RaftStage raftStage, PeerPort port, Backend backend, Hooks hooks) {
     this.config = config;
     this.raftStage = raftStage;
     this.port = port;
+    this.hooks = hooks;
     MemberConfig.Identity identity = config.identity();
     List<String> urls = config.peers().advertiseUrls().stream().map(URI::toString).toList();
     var self = new Self(identity.clusterId(), new MemberId(identity.memberId()), urls);
@@ -71,7 +79,9 @@ public final class PeerNetwork {
       RequestIds ids,
       SnapshotCalls snapshots,
       StateHashes hashes) {
-    var peers = new PeerService(backend, raftStage, transport, leases, ids, snapshots, hashes);
+    var peers =
+        new PeerService(
+            backend, raftStage, transport, leases, ids, snapshots, hashes, hooks.drain());
     service = peers;
     long clusterId = config.identity().clusterId();
     var self = new MemberId(config.identity().memberId());

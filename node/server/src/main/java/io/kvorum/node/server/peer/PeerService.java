@@ -14,6 +14,8 @@ import io.kvorum.node.core.replica.RequestIds;
 import io.kvorum.node.proto.peer.ClockReading;
 import io.kvorum.node.proto.peer.ClusterDescription;
 import io.kvorum.node.proto.peer.DescribeRequest;
+import io.kvorum.node.proto.peer.DrainReply;
+import io.kvorum.node.proto.peer.DrainRequest;
 import io.kvorum.node.proto.peer.HashStateRequest;
 import io.kvorum.node.proto.peer.Letter;
 import io.kvorum.node.proto.peer.Parcel;
@@ -44,6 +46,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /// Serves the calls of other members, on the Raft loop.
 final class PeerService extends PeerGrpc.PeerImplBase {
@@ -54,6 +57,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
   private final RequestIds ids;
   private final SnapshotCalls snapshots;
   private final StateHashes hashes;
+  private final Supplier<CompletableFuture<?>> drain;
   private final Map<MemberId, Set<Inbound>> inbound = new LinkedHashMap<>();
 
   PeerService(
@@ -63,7 +67,8 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       LeaseRequests leases,
       RequestIds ids,
       SnapshotCalls snapshots,
-      StateHashes hashes) {
+      StateHashes hashes,
+      Supplier<CompletableFuture<?>> drain) {
     this.backend = backend;
     this.raftStage = raftStage;
     this.transport = transport;
@@ -71,6 +76,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     this.ids = ids;
     this.snapshots = snapshots;
     this.hashes = hashes;
+    this.drain = drain;
   }
 
   // ---- Streams
@@ -223,6 +229,11 @@ final class PeerService extends PeerGrpc.PeerImplBase {
             }));
     finish(
         promoted, client, cluster -> ClusterDescriptionCodec.write(backend.clusterId(), cluster));
+  }
+
+  @Override
+  public void drain(DrainRequest request, StreamObserver<DrainReply> client) {
+    finish(drain.get(), client, _ -> DrainReply.getDefaultInstance());
   }
 
   private static <V, R> void finish(

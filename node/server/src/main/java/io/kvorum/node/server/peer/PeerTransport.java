@@ -7,6 +7,7 @@ import io.kvorum.node.core.replica.Cluster;
 import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.core.replica.PeerMessage;
 import io.kvorum.node.core.replica.PeerSender;
+import io.kvorum.node.core.replica.Replica;
 import io.kvorum.node.server.api.PeerUrls;
 import io.kvorum.node.server.peer.PeerHeaders.Sender;
 import io.kvorum.node.server.stage.RaftStage;
@@ -238,6 +239,7 @@ public final class PeerTransport implements PeerSender {
 
     @Override
     public void removalReportedBy(MemberId peer) {
+      raftStage.postLocally(Replica::removalReported);
       onRemoved.run();
     }
 

@@ -184,18 +184,23 @@ public final class RaftStage {
     run();
   }
 
+  /// Stops the stage after this time, as [#close] does.
+  public void stopAfter(long millis) {
+    var _ = loop.schedule(this::stop, millis, TimeUnit.MILLISECONDS);
+  }
+
   /// Stops the stage and fails all waiting requests. Blocks until that is done.
   public void close() {
-    loop.submit(
-            () -> {
-              Running with = running;
-              if (with != null && failed.compareAndSet(false, true)) {
-                with.replica().stop();
-                requests.drain(request -> refuse(request, new Answer.Stopped()));
-                answers.flush();
-              }
-            })
-        .awaitUninterruptibly(CLOSE_TIMEOUT_MILLIS);
+    loop.submit(this::stop).awaitUninterruptibly(CLOSE_TIMEOUT_MILLIS);
+  }
+
+  private void stop() {
+    Running with = running;
+    if (with != null && failed.compareAndSet(false, true)) {
+      with.replica().stop();
+      requests.drain(request -> refuse(request, new Answer.Stopped()));
+      answers.flush();
+    }
   }
 
   private void fail(Throwable failure) {

@@ -1,0 +1,212 @@
+package io.kvorum.node.runtime.port;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Context;
+import io.grpc.Deadline;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.node.proto.etcd.CompactionRequest;
+import io.kvorum.node.proto.etcd.CompactionResponse;
+import io.kvorum.node.proto.etcd.KVGrpc;
+import io.kvorum.node.proto.etcd.PutRequest;
+import io.kvorum.node.proto.etcd.PutResponse;
+import io.kvorum.node.runtime.config.NodeConfig;
+import io.kvorum.node.runtime.metrics.GrpcMetrics;
+import io.kvorum.node.runtime.rpc.ApiError;
+import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Loopback;
+import io.kvorum.testkit.hostile.Http2Bytes;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// A write has reached its handler, and the port ends it. No client may take that for a reason to
+/// send the write again.
+@Timeout(120)
+final class EndedCallsTest {
+  private static final int PORT = 2379;
+  private static final Duration BOUND = Duration.ofMinutes(1);
+
+  private final String host = Loopback.next(PORT);
+  private final EventLoops loops = EventLoops.start("ended-calls");
+  private final BlockingQueue<Put> puts = new LinkedBlockingQueue<>();
+  private final List<ManagedChannel> channels = new ArrayList<>();
+
+  private record Put(StreamObserver<PutResponse> client, @Nullable Deadline deadline) {
+    void answer() {
+      client.onNext(PutResponse.getDefaultInstance());
+      client.onCompleted();
+    }
+  }
+
+  @AfterEach
+  void close() {
+    channels.forEach(ManagedChannel::shutdownNow);
+    loops.close();
+  }
+
+  @Test
+  void closeByForce_doesNotCancel() throws Exception {
+    Ports ports = open(Duration.ZERO);
+    Future<PutResponse> put = put(connect());
+    puts.take();
+    ports.close(0);
+    assertThat(statusOf(put).getCode()).isIn(Status.Code.INTERNAL, Status.Code.UNAVAILABLE);
+  }
+
+  /// This takes ten seconds, the shortest interval that gRPC allows.
+  @Test
+  void unansweredKeepAlive_doesNotCancel() throws Exception {
+    open(Duration.ofMillis(100));
+    try (Socket socket = rawPut()) {
+      assertThat(resetOn(socket)).isEqualTo(Http2Error.INTERNAL_ERROR);
+    }
+  }
+
+  @Test
+  void deadline_isLeftToTheClient() throws Exception {
+    open(Duration.ZERO);
+    var _ = put(connect());
+    assertThat(puts.take().deadline()).isNull();
+  }
+
+  @Test
+  void unknownOutcome_isUnavailableOnlyWhereNoClientRepeatsThat() throws Exception {
+    open(Duration.ZERO);
+    ManagedChannel channel = connect();
+    Future<PutResponse> put = put(channel);
+    puts.take().client().onError(ApiError.TIMED_OUT.exception());
+    assertThat(statusOf(put).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    Status compact =
+        statusOf(KVGrpc.newFutureStub(channel).compact(CompactionRequest.getDefaultInstance()));
+    assertThat(compact.getCode()).isEqualTo(Status.Code.UNKNOWN);
+    assertThat(compact.getDescription()).isEqualTo(ApiError.TIMED_OUT.text());
+  }
+
+  @Test
+  void drain_letsCallsFinish_andRefusesClientsForAWhile() throws Exception {
+    Ports ports = open(Duration.ZERO);
+    ManagedChannel channel = connect();
+    List<Future<PutResponse>> calls = List.of(put(channel), put(channel));
+    List<Put> held = List.of(puts.take(), puts.take());
+    ports.drain(Integer.MAX_VALUE);
+    assertThat(statusOf(put(connect())).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(ports.isDrained(true)).isFalse();
+
+    held.getFirst().answer();
+    Await.until("one call is left", BOUND, () -> ports.isDrained(true));
+    assertThat(ports.isDrained(false)).isFalse();
+    held.getLast().answer();
+    Await.until("no call is left", BOUND, () -> ports.isDrained(false));
+    for (Future<PutResponse> call : calls) {
+      assertThat(statusOf(call).isOk()).isTrue();
+    }
+
+    ports.drain(0);
+    Future<PutResponse> later = put(connect());
+    puts.take().answer();
+    assertThat(statusOf(later).isOk()).isTrue();
+  }
+
+  @Test
+  void dataThatLooksLikeAReset_isNotChanged() {
+    String reset = "000004030000000001";
+    var channel = new EmbeddedChannel(new NoCancellations());
+    var written = new StringBuilder();
+    for (String part : List.of("00000d000000000001", reset + "00000008", reset + "00000008")) {
+      channel.writeOutbound(Unpooled.wrappedBuffer(HexFormat.of().parseHex(part)));
+      written.append(ByteBufUtil.hexDump(channel.<ByteBuf>readOutbound()));
+    }
+    assertThat(written).endsWith(reset + "00000008" + reset + "00000002");
+  }
+
+  private Ports open(Duration keepAlive) {
+    var calls = new NodeConfig.Calls(100, Duration.ofSeconds(5), keepAlive, keepAlive);
+    var metrics = new GrpcMetrics(new PrometheusRegistry(), false);
+    var ports = new Ports(loops, metrics, null, new Ports.Limits(1 << 20, calls, false));
+    var service =
+        new KVGrpc.KVImplBase() {
+          @Override
+          public void put(PutRequest request, StreamObserver<PutResponse> client) {
+            puts.add(new Put(client, Context.current().getDeadline()));
+          }
+
+          @Override
+          public void compact(CompactionRequest request, StreamObserver<CompactionResponse> to) {
+            to.onError(ApiError.TIMED_OUT.exception());
+          }
+        };
+    ports.listen(
+        new Listener(host, new InetSocketAddress(host, PORT), true, false),
+        new Ports.Content(List.of(service.bindService()), null));
+    return ports;
+  }
+
+  private ManagedChannel connect() {
+    channels.add(NettyChannelBuilder.forAddress(host, PORT).usePlaintext().build());
+    return channels.getLast();
+  }
+
+  private static Future<PutResponse> put(ManagedChannel channel) {
+    return KVGrpc.newFutureStub(channel)
+        .withDeadlineAfter(1, TimeUnit.MINUTES)
+        .put(PutRequest.getDefaultInstance());
+  }
+
+  private static Status statusOf(Future<?> call) throws InterruptedException {
+    try {
+      call.get();
+      return Status.OK;
+    } catch (ExecutionException failed) {
+      return Status.fromThrowable(failed);
+    }
+  }
+
+  /// Sends a put on a connection that answers no ping.
+  private Socket rawPut() throws IOException {
+    var socket = new Socket(host, PORT);
+    socket.setSoTimeout((int) BOUND.toMillis());
+    new Http2Bytes()
+        .call(1, "etcdserverpb.KV/Put", List.of())
+        .message(1, 0, 0, new byte[0], Http2Bytes.END_STREAM)
+        .drainTo(socket.getOutputStream());
+    return socket;
+  }
+
+  private static Http2Error resetOn(Socket socket) throws IOException {
+    var in = new DataInputStream(socket.getInputStream());
+    while (true) {
+      int lengthAndType = in.readInt();
+      in.skipNBytes(5);
+      byte[] payload = in.readNBytes(lengthAndType >>> 8);
+      if ((byte) lengthAndType == Http2FrameTypes.RST_STREAM) {
+        return Http2Error.valueOf(ByteBuffer.wrap(payload).getInt());
+      }
+    }
+  }
+}

@@ -1,0 +1,113 @@
+package io.kvorum.node.server.member;
+
+import io.kvorum.node.core.raft.MemberId;
+import io.kvorum.node.core.replica.Replica;
+import io.kvorum.node.server.api.Departures;
+import io.kvorum.node.server.config.MemberConfig;
+import io.kvorum.node.server.front.ClientFront;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// What a member does before it stops or is removed, so that no call fails.
+final class Departure implements Departures {
+  private static final Logger LOG = LoggerFactory.getLogger(Departure.class);
+
+  /// How long a removal waits for the member's clients. etcdctl waits five seconds in all.
+  private static final long DRAIN_MILLIS = 2_500;
+
+  /// How much longer it waits for another member's answer.
+  private static final long ANSWER_MILLIS = 500;
+
+  private static final long POLL_MILLIS = 5;
+
+  private final MemberConfig config;
+  private final MemberParts parts;
+  private final ClientFront front;
+
+  Departure(MemberConfig config, MemberParts parts, ClientFront front) {
+    this.config = config;
+    this.parts = parts;
+    this.front = front;
+  }
+
+  @Override
+  public void before(MemberId member, Runnable removal) {
+    parts.raftStage.post(replica -> {
+      if (replica.mayRemoveRunning(member)) {
+        var _ = drain(member).whenComplete((_, _) -> removal.run());
+      } else {
+        removal.run();
+      }
+    });
+  }
+
+  private CompletableFuture<?> drain(MemberId member) {
+    return member.value() == config.identity().memberId()
+        ? drain(true)
+        : parts.network.leaderClient().drain(member, DRAIN_MILLIS + ANSWER_MILLIS);
+  }
+
+  /// Gives up leadership and sends this member's clients to the others. If no removal follows, the
+  /// member takes clients again after the request timeout.
+  ///
+  /// @param byOwnClient whether the removal is itself a call to this member, and so stays open
+  CompletableFuture<?> drain(boolean byOwnClient) {
+    return CompletableFuture.runAsync(
+        () -> {
+          LOG.info("this member is about to be removed; sending its clients to the others");
+          long deadline = deadlineAfter(DRAIN_MILLIS);
+          front.drain(DRAIN_MILLIS + config.timing().requestTimeoutMillis());
+          handOver();
+          BooleanSupplier drained =
+              () -> {
+                parts.streams.endAll();
+                return front.isDrained(byOwnClient);
+              };
+          if (!await(deadline, drained)) {
+            LOG.warn("some clients have not left in time; the removal may end their calls");
+          }
+        },
+        Thread.ofVirtual().name("departure")::start);
+  }
+
+  /// Transfers leadership, so that clients hardly notice when this member is gone.
+  void handOver() {
+    if (!leads()) {
+      return;
+    }
+    if (parts.cluster().membership().voters().size() == 1) {
+      LOG.info("skipped leadership transfer for single voting member cluster");
+      return;
+    }
+    LOG.info("leadership transfer starting");
+    parts.raftStage.post(Replica::maybeHandOver);
+    long electionMillis = (long) config.timing().electionTicks() * config.timing().tickMillis();
+    if (await(deadlineAfter(electionMillis), () -> !leads())) {
+      LOG.info("leadership transfer finished");
+    } else {
+      LOG.warn("leadership transfer failed");
+    }
+  }
+
+  private boolean leads() {
+    return parts.backend.leader().memberId() == config.identity().memberId();
+  }
+
+  private static long deadlineAfter(long millis) {
+    return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+  }
+
+  private static boolean await(long deadlineNanos, BooleanSupplier done) {
+    while (!done.getAsBoolean()) {
+      if (System.nanoTime() - deadlineNanos >= 0) {
+        return false;
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
+    }
+    return true;
+  }
+}
