@@ -4,6 +4,8 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -45,6 +47,7 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
     private final ServerCall<RawMessage, RawMessage> client;
     private final Metadata headers;
     private final MessageRewriter rewriting;
+    private final @Nullable Deadline deadline = Context.current().getDeadline();
     private @Nullable ClientCall<RawMessage, RawMessage> member;
 
     /// Whether the call is closed or cancelled.
@@ -126,6 +129,17 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
       }
     }
 
+    /// etcd's Go client repeats a call, even a write, that ends as cancelled or past its deadline
+    /// while its caller still waits. Unavailable leaves the outcome open.
+    private Status forClient(Status status) {
+      Status.Code code = status.getCode();
+      boolean repeated = code == Status.Code.CANCELLED || code == Status.Code.DEADLINE_EXCEEDED;
+      return repeated && (deadline == null || !deadline.isExpired())
+          ? Status.UNAVAILABLE.withDescription(
+              "the member gave up the call: " + code + ": " + status.getDescription())
+          : status;
+    }
+
     private void cancelMember() {
       if (member != null) {
         member.cancel("the client has left", null);
@@ -190,7 +204,7 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
 
       @Override
       public void onClose(Status status, Metadata trailers) {
-        close(status, trailers);
+        close(forClient(status), trailers);
       }
 
       @Override

@@ -10,6 +10,8 @@ import io.kvorum.node.proto.etcd.KVGrpc;
 import io.kvorum.node.proto.etcd.LeaseGrpc;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.node.proto.etcd.LeaseKeepAliveResponse;
+import io.kvorum.node.proto.etcd.PutRequest;
+import io.kvorum.node.proto.etcd.PutResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.RangeResponse;
 import io.kvorum.node.proto.etcd.ResponseHeader;
@@ -44,6 +46,7 @@ final class ScriptedUpstream implements AutoCloseable {
 
   private final String address = Loopback.next(PORT);
   private final BlockingQueue<WatchTalk> watches = new LinkedBlockingQueue<>();
+  private final BlockingQueue<StreamObserver<PutResponse>> puts = new LinkedBlockingQueue<>();
   private final Server server;
 
   /// What becomes of a renewal whose turn it is on its stream.
@@ -283,7 +286,17 @@ final class ScriptedUpstream implements AutoCloseable {
 
   // ---- Keys
 
+  /// The next put that has come, for the test to answer.
+  StreamObserver<PutResponse> nextPut() {
+    return within(puts, "no put");
+  }
+
   private final class Keys extends KVGrpc.KVImplBase {
+    @Override
+    public void put(PutRequest request, StreamObserver<PutResponse> client) {
+      puts.add(client);
+    }
+
     @Override
     public void range(RangeRequest request, StreamObserver<RangeResponse> client) {
       reads.incrementAndGet();
