@@ -37,11 +37,25 @@ public record RemoteStore(Client client, KeySpan scope) {
     return range(scope.range().setCountOnly(true).setRevision(revision).build()).getCount();
   }
 
-  /// Commits an idempotent transaction, retrying while the server is overloaded.
+  /// Commits a transaction, and repeats it if its outcome is unknown. The first attempt may still
+  /// commit later, so the transaction needs a guard, or the caller must verify the result.
   public TxnResponse commit(TxnRequest request) throws CtlFailure, IOException {
+    return commit(request, true);
+  }
+
+  /// Commits a transaction, and fails if its outcome is unknown.
+  public TxnResponse commitOnce(TxnRequest request) throws CtlFailure, IOException {
+    return commit(request, false);
+  }
+
+  /// Retries while the server is overloaded. A request that it turns away has had no effect.
+  private TxnResponse commit(TxnRequest request, boolean repeatable)
+      throws CtlFailure, IOException {
     for (int attempt = 1; ; attempt++) {
       try {
-        return client.read(KVGrpc.getTxnMethod(), request);
+        return repeatable
+            ? client.read(KVGrpc.getTxnMethod(), request)
+            : client.write(KVGrpc.getTxnMethod(), request);
       } catch (CtlFailure e) {
         if (!e.text().equals("etcdserver: too many requests") || attempt == BUSY_ATTEMPTS_MAX) {
           throw explained(e, request);

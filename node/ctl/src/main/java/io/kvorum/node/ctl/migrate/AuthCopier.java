@@ -51,7 +51,7 @@ final class AuthCopier {
     for (String role : roles) {
       if (!present.contains(role)) {
         var request = AuthRoleAddRequest.newBuilder().setName(role).build();
-        var _ = target.read(AuthGrpc.getRoleAddMethod(), request);
+        var _ = target.write(AuthGrpc.getRoleAddMethod(), request);
       }
       copyPermissions(role);
     }
@@ -89,14 +89,14 @@ final class AuthCopier {
                 .setKey(permission.getKey())
                 .setRangeEnd(permission.getRangeEnd())
                 .build();
-        var _ = target.read(AuthGrpc.getRoleRevokePermissionMethod(), request);
+        var _ = target.write(AuthGrpc.getRoleRevokePermissionMethod(), request);
       }
     }
     for (Permission permission : wanted) {
       if (!present.contains(permission)) {
         var request =
             AuthRoleGrantPermissionRequest.newBuilder().setName(role).setPerm(permission).build();
-        var _ = target.read(AuthGrpc.getRoleGrantPermissionMethod(), request);
+        var _ = target.write(AuthGrpc.getRoleGrantPermissionMethod(), request);
       }
     }
   }
@@ -119,7 +119,7 @@ final class AuthCopier {
             .setName(user)
             .setPassword(Base64.getEncoder().encodeToString(bytes))
             .build();
-    var _ = target.read(AuthGrpc.getUserAddMethod(), request);
+    var _ = target.write(AuthGrpc.getUserAddMethod(), request);
   }
 
   private void copyGrants(String user) throws CtlFailure, IOException {
@@ -128,13 +128,13 @@ final class AuthCopier {
     for (String role : present) {
       if (!wanted.contains(role)) {
         var request = AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role).build();
-        var _ = target.read(AuthGrpc.getUserRevokeRoleMethod(), request);
+        var _ = target.write(AuthGrpc.getUserRevokeRoleMethod(), request);
       }
     }
     for (String role : wanted) {
       if (!present.contains(role)) {
         var request = AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build();
-        var _ = target.read(AuthGrpc.getUserGrantRoleMethod(), request);
+        var _ = target.write(AuthGrpc.getUserGrantRoleMethod(), request);
       }
     }
   }

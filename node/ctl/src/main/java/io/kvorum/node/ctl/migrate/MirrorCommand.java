@@ -67,7 +67,7 @@ public final class MirrorCommand {
 
     this.prefix = prefix;
     this.targetPrefix = targetPrefix;
-    this.batch = new TxnBatch(limits, target::commit);
+    this.batch = new TxnBatch(limits, target::commitOnce);
   }
 
   private static void run(Invocation invocation) throws CtlFailure, IOException {

@@ -210,7 +210,7 @@ public final class CheckCommands {
   private static void cleanUp(Invocation invocation) throws CtlFailure, IOException {
     DeleteRangeRequest deletion = scope(invocation).delete().build();
     Client client = invocation.client();
-    long revision = client.read(KVGrpc.getDeleteRangeMethod(), deletion).getHeader().getRevision();
+    long revision = client.write(KVGrpc.getDeleteRangeMethod(), deletion).getHeader().getRevision();
     ConsoleOutput output = invocation.console().output();
     if (invocation.flags().on("auto-compact")) {
       output.line("Compacting with revision " + revision);
