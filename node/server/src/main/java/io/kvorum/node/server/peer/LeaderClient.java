@@ -91,12 +91,14 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
     return new TimeToLive(reply.getLeft(), reply.getGranted());
   }
 
+  /// A promotion without an answer may be in the log, so it must not end as "no leader".
   @Override
   public CompletableFuture<Cluster> promote(long leaderId, long memberId) {
     return call(
         leaderId,
         stub -> stub.promote(PromoteRequest.newBuilder().setId(memberId).build()),
-        ClusterDescriptionCodec::read);
+        ClusterDescriptionCodec::read,
+        ApiError.TIMED_OUT_CONNECTION_LOST);
   }
 
   @Override
@@ -163,6 +165,15 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
       long leaderId,
       Function<PeerGrpc.PeerFutureStub, ListenableFuture<R>> call,
       Function<R, V> value) {
+    return call(leaderId, call, value, ApiError.NO_LEADER);
+  }
+
+  /// @param unanswered the error if the call fails without an answer from the other member
+  private <R, V> CompletableFuture<V> call(
+      long leaderId,
+      Function<PeerGrpc.PeerFutureStub, ListenableFuture<R>> call,
+      Function<R, V> value,
+      ApiError unanswered) {
     var result = new CompletableFuture<V>();
     raftStage
         .loop()
@@ -178,7 +189,8 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
                   .withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)
                   .withInterceptors(
                       MetadataUtils.newAttachHeadersInterceptor(transport.headersFor(leader)));
-          Futures.addCallback(call.apply(stub), new Finish<>(result, value), raftStage.loop());
+          Futures.addCallback(
+              call.apply(stub), new Finish<>(result, value, unanswered), raftStage.loop());
         });
     return result;
   }
@@ -206,7 +218,8 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
     lines.clear();
   }
 
-  private record Finish<R, V>(CompletableFuture<V> result, Function<R, V> value)
+  private record Finish<R, V>(
+      CompletableFuture<V> result, Function<R, V> value, ApiError unanswered)
       implements FutureCallback<R> {
     @Override
     public void onSuccess(R reply) {
@@ -218,8 +231,8 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
       result.completeExceptionally(new CallFailedException(error(failure)));
     }
 
-    /// Recognizes the leader's error by its text. Any other failure means that it was not reached.
-    private static ApiError error(Throwable failure) {
+    /// Recognizes the leader's error by its text.
+    private ApiError error(Throwable failure) {
       if (failure instanceof StatusRuntimeException status) {
         String text = status.getStatus().getDescription();
         for (ApiError error : ApiError.values()) {
@@ -228,7 +241,7 @@ public final class LeaderClient implements LeaderCalls, PromotionCalls, PeerHash
           }
         }
       }
-      return ApiError.NO_LEADER;
+      return unanswered;
     }
   }
 }
