@@ -51,8 +51,8 @@ public final class AdminClient implements AutoCloseable {
   /// Long enough for a busy member, and short enough not to hold up a reconciliation.
   private static final long DEADLINE_MILLIS = 2_000;
 
-  /// A leadership transfer waits for the new leader, which can take as long as an election.
-  private static final long MOVE_LEADER_MILLIS = 5_000;
+  /// A leadership transfer waits for the new leader, and a removal for the member's clients.
+  private static final long HAND_OVER_MILLIS = 5_000;
 
   /// Detects dead connections. Servers reject pings that are less than 5 s apart.
   private static final long KEEP_ALIVE_SECONDS = 10;
@@ -199,7 +199,13 @@ public final class AdminClient implements AutoCloseable {
 
   public void remove(MemberEndpoint endpoint, String id) {
     var request = MemberRemoveRequest.newBuilder().setID(number(id)).build();
-    call(endpoint, "MemberRemove", channel -> cluster(channel).memberRemove(request));
+    call(
+        endpoint,
+        "MemberRemove",
+        channel ->
+            cluster(channel)
+                .withDeadlineAfter(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS)
+                .memberRemove(request));
   }
 
   public void updatePeerUrl(MemberEndpoint endpoint, String id, String peerUrl) {
@@ -215,7 +221,7 @@ public final class AdminClient implements AutoCloseable {
         "MoveLeader",
         channel ->
             MaintenanceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(MOVE_LEADER_MILLIS, TimeUnit.MILLISECONDS)
+                .withDeadlineAfter(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS)
                 .moveLeader(request));
   }
 

@@ -181,6 +181,27 @@ final class ReplicaTest {
     }
   }
 
+  /// The others may cut a removed member off before it learns that the entry is committed.
+  @Test
+  void ownRemoval_isAnsweredWhenAPeerReportsIt() {
+    Replica replica = replica(new Kept(), 1, 2, 3);
+    replica.connected(OTHER, true);
+    replica.connected(THIRD, true);
+    for (int tick = 0; tick <= 10; tick++) {
+      replica.tick();
+    }
+    var removal = new MembershipRequest.Remove(new MemberId(1));
+    replica.accept(new Request.ChangeMembership(ids.next(), removal, new Named("removal")));
+    propose(replica, "put", 1, 0);
+    replica.removalReported();
+    replica.stop();
+    assertThat(answers.get("put")).isEqualTo(new Answer.Stopped());
+    assertThat(answers.get("removal"))
+        .isInstanceOfSatisfying(
+            Answer.MembersChanged.class,
+            changed -> assertThat(changed.cluster().members()).containsOnlyKeys(OTHER, THIRD));
+  }
+
   /// Without a leader requests wait, and what they hold together is bounded.
   @Test
   void waitingRequests_areBoundedInBytes() {

@@ -4,8 +4,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
-import io.grpc.Context;
-import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -47,7 +45,6 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
     private final ServerCall<RawMessage, RawMessage> client;
     private final Metadata headers;
     private final MessageRewriter rewriting;
-    private final @Nullable Deadline deadline = Context.current().getDeadline();
     private @Nullable ClientCall<RawMessage, RawMessage> member;
 
     /// Whether the call is closed or cancelled.
@@ -134,7 +131,7 @@ final class ForwardingHandler implements ServerCallHandler<RawMessage, RawMessag
     private Status forClient(Status status) {
       Status.Code code = status.getCode();
       boolean repeated = code == Status.Code.CANCELLED || code == Status.Code.DEADLINE_EXCEEDED;
-      return repeated && (deadline == null || !deadline.isExpired())
+      return repeated
           ? Status.UNAVAILABLE.withDescription(
               "the member gave up the call: " + code + ": " + status.getDescription())
           : status;
