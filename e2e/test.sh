@@ -12,7 +12,7 @@ Runs all checks and tests, or only the named classes, for example `./kvorum test
 programs, such as etcd. As root on Debian, this command installs them first. Otherwise it skips those tests and counts them
 at the end; with CI=true they fail instead.
 
-  --long   run the same tests with more seeds, time and data
+  --long   run the same tests with more seeds, time and data, and those with etcd's Go client, which need Go 1.26 or later
   --soak   like --long, with new random seeds; a failure prints its seed
 
 --kubernetes runs the operator's scenarios on the cluster in your kubeconfig instead of the local Kubernetes. It installs the
@@ -201,6 +201,9 @@ run_tests() {
   fi
   find_jdk
   install_tools
+  # Debian's golang-go is too old for etcd's client, so Go is not among the tools.
+  [ "$effort" = gate ] || command -v go >/dev/null \
+    || printf "kvorum: the tests with etcd's Go client need Go 1.26 or later on the PATH; install it from go.dev or conda-forge\n" >&2
   build checked
   start=$root/target/test.start
   touch "$start"

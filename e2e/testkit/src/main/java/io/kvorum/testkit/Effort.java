@@ -2,8 +2,8 @@ package io.kvorum.testkit;
 
 import java.util.Locale;
 
-/// How thorough a test run is, set by `-Deffort`. Every level runs the same cases. A longer run
-/// uses more seeds, time and data.
+/// How thorough a test run is, set by `-Deffort`. A longer run uses more seeds, time and data, and
+/// adds the cases that need Go.
 public enum Effort {
   /// `./kvorum test`: each case once, or with a few fixed seeds.
   GATE,

@@ -73,6 +73,10 @@ final class FaultyCluster implements AutoCloseable {
     return members.get(index % members.size());
   }
 
+  int indexOf(MemberProcess member) {
+    return members.indexOf(member);
+  }
+
   /// The client endpoints of the members of the moment.
   List<String> endpoints() {
     return members.stream().map(MemberProcess::endpoint).toList();
@@ -176,6 +180,14 @@ final class FaultyCluster implements AutoCloseable {
         });
     members.remove(leaving);
     leaving.close();
+  }
+
+  /// Waits until a member that somebody else removed has ended by itself.
+  void awaitLeft(MemberProcess removed) {
+    members.remove(removed);
+    try (removed) {
+      var _ = removed.program().awaitExit(BOUND);
+    }
   }
 
   /// A new member joins as a learner and becomes a voter.

@@ -9,7 +9,9 @@ import io.kvorum.node.proto.etcd.WatchRequest;
 import io.kvorum.node.proto.etcd.WatchResponse;
 import io.kvorum.node.proto.mvcc.Event;
 import io.kvorum.node.proto.mvcc.KeyValue;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -39,6 +41,7 @@ final class BlockingWatch implements AutoCloseable {
                 WatchCreateRequest.newBuilder()
                     .setKey(StoreClient.bytes(span.from()))
                     .setRangeEnd(StoreClient.bytes(span.to()))
+                    .setPrevKv(true)
                     .setStartRevision(startRevision))
             .build());
   }
@@ -61,12 +64,30 @@ final class BlockingWatch implements AutoCloseable {
     return response.getEventsList().stream().map(BlockingWatch::change).toList();
   }
 
+  /// The `prev_kv` of each change in a response that has one.
+  static Map<KeyChange, KeyChange> previous(WatchResponse response) {
+    var previous = new HashMap<KeyChange, KeyChange>();
+    for (Event event : response.getEventsList()) {
+      if (event.hasPrevKv()) {
+        previous.put(change(event), put(event.getPrevKv()));
+      }
+    }
+    return previous;
+  }
+
   private static KeyChange change(Event event) {
     KeyValue kv = event.getKv();
-    String key = kv.getKey().toStringUtf8();
     return event.getType() == Event.EventType.DELETE
-        ? new KeyChange(kv.getModRevision(), key, null)
-        : new KeyChange(kv.getModRevision(), key, kv.getValue().toStringUtf8(), kv.getLease());
+        ? new KeyChange(kv.getModRevision(), kv.getKey().toStringUtf8(), null)
+        : put(kv);
+  }
+
+  private static KeyChange put(KeyValue kv) {
+    return new KeyChange(
+        kv.getModRevision(),
+        kv.getKey().toStringUtf8(),
+        kv.getValue().toStringUtf8(),
+        kv.getLease());
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.kvorum.suite.history.RecordedOperation.Guard;
 import io.kvorum.suite.history.RecordedOperation.Put;
 import io.kvorum.suite.history.RecordedOperation.Read;
 import io.kvorum.suite.history.RecordedOperation.Refused;
+import io.kvorum.suite.history.RecordedOperation.Rejected;
 import io.kvorum.suite.history.RecordedOperation.Row;
 import io.kvorum.suite.history.RecordedOperation.Seen;
 import io.kvorum.suite.history.RecordedOperation.Unknown;
@@ -104,6 +105,11 @@ public final class HistoryChecker {
           violated("refused but written: " + operation + ", " + chronicle.commit(found));
         }
         explainRefusal(operation, write, refused);
+      }
+      case Rejected _ -> {
+        if (found != 0) {
+          violated("rejected but written: " + operation + ", " + chronicle.commit(found));
+        }
       }
       case Unknown _ -> {
         if (found != 0) {

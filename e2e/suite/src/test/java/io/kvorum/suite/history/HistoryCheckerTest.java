@@ -6,13 +6,16 @@ import io.kvorum.suite.history.RecordedOperation.Guard;
 import io.kvorum.suite.history.RecordedOperation.Put;
 import io.kvorum.suite.history.RecordedOperation.Read;
 import io.kvorum.suite.history.RecordedOperation.Refused;
+import io.kvorum.suite.history.RecordedOperation.Rejected;
 import io.kvorum.suite.history.RecordedOperation.Row;
 import io.kvorum.suite.history.RecordedOperation.Seen;
 import io.kvorum.suite.history.RecordedOperation.Unknown;
 import io.kvorum.suite.history.RecordedOperation.Write;
 import io.kvorum.suite.history.RecordedOperation.Written;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -37,6 +40,16 @@ final class HistoryCheckerTest {
           new KeyChange(8, "l2", "g", LEASE),
           new KeyChange(9, "l1", null),
           new KeyChange(9, "l2", null));
+
+  /// The right `prev_kv` of each change that has one.
+  private static final Map<KeyChange, KeyChange> PREVIOUS =
+      Map.of(
+          RECORD.get(1), RECORD.get(0),
+          RECORD.get(3), RECORD.get(2),
+          RECORD.get(4), RECORD.get(1),
+          RECORD.get(5), RECORD.get(3),
+          RECORD.get(8), RECORD.get(6),
+          RECORD.get(9), RECORD.get(7));
 
   private static RecordedOperation at(
       long time, RecordedOperation.Request request, RecordedOperation.Result result) {
@@ -114,7 +127,7 @@ final class HistoryCheckerTest {
   @Test
   void staleRead_behindWhatAWatcherWasSent_isFound() {
     var seen = new Seen(7, List.of(E), 1);
-    var delivery = new WatchHistory.Delivery(52, 8, RECORD.subList(6, 8));
+    var delivery = new WatchHistory.Delivery(52, 8, RECORD.subList(6, 8), PREVIOUS);
     var watching = new WatchHistory("w", Span.below("l"), 8, List.of(delivery));
     List<RecordedOperation> operations =
         List.of(PUT_A, SET_B, PUT_C, TRANSACT, DELETE, at(53, Read.of("k"), seen));
@@ -197,6 +210,31 @@ final class HistoryCheckerTest {
     assertThat(judged(one, again)).anyMatch(v -> v.startsWith("nobody deleted"));
   }
 
+  /// A client sent the call again, and its caller heard only of the second attempt.
+  @Test
+  void repeatedCall_isFound() {
+    var twice = new ArrayList<>(RECORD);
+    twice.add(new KeyChange(10, "j", "c"));
+    RecordedOperation put = at(20, PUT_C.request(), new Written(10, 0));
+    assertThat(judged(GOOD.stream().map(one -> one.equals(PUT_C) ? put : one).toList(), twice))
+        .anyMatch(v -> v.startsWith("written twice"));
+    var ownValue = new Refused(3, List.of(new Row("k", "b", 3, 0)));
+    assertThat(instead(SET_B, at(10, SET_B.request(), ownValue)))
+        .anyMatch(v -> v.startsWith("refused but written"));
+    assertThat(instead(DELETE, at(40, DELETE.request(), new Written(7, 0))))
+        .anyMatch(v -> v.startsWith("nobody deleted"));
+  }
+
+  @Test
+  void errorThatClaimsNoEffect_ofAnAppliedWrite_isFound() {
+    var rejected = new Rejected("no leader");
+    assertThat(with(at(LATE, Write.of(new Put("k", "never")), rejected))).isEmpty();
+    assertThat(instead(PUT_C, at(20, PUT_C.request(), rejected)))
+        .anyMatch(v -> v.startsWith("rejected but written"));
+    assertThat(instead(DELETE, at(40, DELETE.request(), rejected)))
+        .anyMatch(v -> v.startsWith("nobody deleted"));
+  }
+
   @Test
   void brokenGuard_isFound() {
     assertThat(instead(SET_B, at(10, Write.swapping("k", "b", 0), new Written(3, 0))))
@@ -225,12 +263,16 @@ final class HistoryCheckerTest {
     assertThat(judged(GOOD, without(9))).anyMatch(v -> v.contains("but its end"));
   }
 
+  private static WatchHistory.Delivery delivery(long revision, List<KeyChange> changes) {
+    return new WatchHistory.Delivery(5 * SECOND, revision, changes, PREVIOUS);
+  }
+
   /// What a watcher of all was sent, a batch of the record's changes for each pair of bounds.
   private static List<String> sent(int... bounds) {
     var deliveries = new ArrayList<WatchHistory.Delivery>();
     for (int i = 0; i < bounds.length; i += 2) {
       List<KeyChange> changes = RECORD.subList(bounds[i], bounds[i + 1]);
-      deliveries.add(new WatchHistory.Delivery(5 * SECOND, changes.getLast().revision(), changes));
+      deliveries.add(delivery(changes.getLast().revision(), changes));
     }
     return sent(deliveries);
   }
@@ -252,12 +294,27 @@ final class HistoryCheckerTest {
   }
 
   @Test
+  void watcher_sentAWrongPrevKv_isFound() {
+    var missing = new HashMap<>(PREVIOUS);
+    missing.remove(RECORD.get(5));
+    var stale = new HashMap<>(PREVIOUS);
+    stale.put(RECORD.get(4), RECORD.get(0));
+    var invented = new HashMap<>(PREVIOUS);
+    invented.put(RECORD.get(2), RECORD.get(2));
+    for (Map<KeyChange, KeyChange> previous : List.of(missing, stale, invented)) {
+      assertThat(sent(List.of(new WatchHistory.Delivery(5 * SECOND, 9, RECORD, previous))))
+          .singleElement()
+          .asString()
+          .contains("with prev_kv");
+    }
+  }
+
+  @Test
   void watcher_toldOfProgressAheadOfChanges_isFound() {
-    var changes = new WatchHistory.Delivery(5 * SECOND, 9, RECORD.subList(0, 3));
+    var changes = delivery(9, RECORD.subList(0, 3));
     assertThat(sent(List.of(changes))).isEmpty();
-    assertThat(sent(List.of(changes, new WatchHistory.Delivery(5 * SECOND, 5, List.of()))))
-        .isEmpty();
-    assertThat(sent(List.of(changes, new WatchHistory.Delivery(5 * SECOND, 6, List.of()))))
+    assertThat(sent(List.of(changes, delivery(5, List.of())))).isEmpty();
+    assertThat(sent(List.of(changes, delivery(6, List.of()))))
         .singleElement()
         .asString()
         .contains("told of revision 6");

@@ -44,7 +44,7 @@ final class ObservedRevisions {
       case RecordedOperation.Written written -> written.revision();
       case RecordedOperation.Refused refused -> refused.revision();
       case RecordedOperation.Seen seen -> seen.revision();
-      case RecordedOperation.Unknown _ -> 0;
+      case RecordedOperation.Rejected _, RecordedOperation.Unknown _ -> 0;
     };
   }
 

@@ -61,6 +61,9 @@ record RecordedOperation(Request request, Result result, long invoked, long comp
   /// The store was at `revision`; of the `count` keys asked for, these are the first.
   record Seen(long revision, List<Row> rows, long count) implements Result {}
 
+  /// An error that says that the request had no effect, and never will.
+  record Rejected(String why) implements Result {}
+
   /// No answer, or one that leaves open whether the write happens now, later or never.
   record Unknown(String why) implements Result {}
 

@@ -115,7 +115,7 @@ final class RequestGenerator {
           remember(seen.rows());
         }
       }
-      case RecordedOperation.Unknown _ -> {}
+      case RecordedOperation.Rejected _, RecordedOperation.Unknown _ -> {}
     }
   }
 

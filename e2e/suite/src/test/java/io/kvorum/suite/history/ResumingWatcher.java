@@ -15,6 +15,7 @@ final class ResumingWatcher {
 
   private static final long SILENCE_MILLIS = 3_000;
   private static final long POLL_MILLIS = 100;
+  private static final int RESPONSES_PER_PROGRESS_REQUEST = 8;
   private static final long PAUSE_AFTER_FAILURE_NANOS = 50_000_000;
 
   private final String name;
@@ -85,6 +86,10 @@ final class ResumingWatcher {
           case BlockingWatch.Next.Response(WatchResponse response, long received) -> {
             heard = received;
             take(response, received);
+            // Progress can only overtake events while some are due: in a catch-up, or under load.
+            if (response.getCreated() || random.nextInt(RESPONSES_PER_PROGRESS_REQUEST) == 0) {
+              stream.askProgress();
+            }
           }
           case BlockingWatch.Next.End _ -> {
             return;
@@ -110,7 +115,10 @@ final class ResumingWatcher {
     }
     var delivery =
         new WatchHistory.Delivery(
-            received, response.getHeader().getRevision(), BlockingWatch.changes(response));
+            received,
+            response.getHeader().getRevision(),
+            BlockingWatch.changes(response),
+            BlockingWatch.previous(response));
     deliveries.add(delivery);
     seen =
         Math.max(

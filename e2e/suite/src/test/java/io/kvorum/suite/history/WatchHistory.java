@@ -1,6 +1,7 @@
 package io.kvorum.suite.history;
 
 import java.util.List;
+import java.util.Map;
 
 /// The responses that one watcher received, across all members it connected to.
 ///
@@ -10,5 +11,7 @@ record WatchHistory(String watcher, Span span, long startRevision, List<Delivery
   /// One response: the changes in it, or none if it tells the progress alone.
   ///
   /// @param revision the highest one that it vouches for
-  record Delivery(long received, long revision, List<KeyChange> changes) {}
+  /// @param previous the `prev_kv` of each change that came with one
+  record Delivery(
+      long received, long revision, List<KeyChange> changes, Map<KeyChange, KeyChange> previous) {}
 }

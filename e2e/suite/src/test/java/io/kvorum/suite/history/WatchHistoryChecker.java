@@ -2,9 +2,11 @@ package io.kvorum.suite.history;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
-/// Checks that watchers received every change once, in order and in whole revisions, and that no
-/// progress notification came ahead of its changes. This must also hold across a failover.
+/// Checks that watchers received every change once, in order, in whole revisions and with the right
+/// `prev_kv`, and that no progress notification came ahead of its changes. This must also hold
+/// across a failover.
 final class WatchHistoryChecker {
 
   private final ChangeLog chronicle;
@@ -31,7 +33,20 @@ final class WatchHistoryChecker {
                     watching.watcher(), seen, delivery.changes(), delivery.revision(), expected));
         return;
       }
+      explainPrevious(watching.watcher(), delivery);
       seen = Math.max(seen, reached(delivery));
+    }
+  }
+
+  private void explainPrevious(String watcher, WatchHistory.Delivery delivery) {
+    for (KeyChange change : delivery.changes()) {
+      KeyChange expected = chronicle.at(change.key(), change.revision() - 1);
+      KeyChange sent = delivery.previous().get(change);
+      if (!Objects.equals(sent, expected)) {
+        violations.add(
+            "%s was sent %s with prev_kv %s, but the record says %s"
+                .formatted(watcher, change, sent, expected));
+      }
     }
   }
 

@@ -69,13 +69,7 @@ public final class Workload {
     var workload = new Workload(connect, endpoints, prefix, pause);
     for (int i = 0; i < clients; i++) {
       var requests = new RequestGenerator(i, prefix, false);
-      workload.run(
-          i,
-          client -> {
-            boolean answered = workload.visit(client, requests);
-            workload.visits.incrementAndGet();
-            return answered;
-          });
+      workload.run(i, client -> workload.visit(client::ask, requests));
     }
     return workload;
   }
@@ -93,21 +87,36 @@ public final class Workload {
     var workload = new Workload(connect, endpoints, prefix, pause);
     for (int i = 0; i < clients; i++) {
       var requests = new RequestGenerator(i, prefix, true);
-      workload.run(
-          i,
-          client -> {
-            boolean answered = workload.visit(client, requests);
-            workload.visits.incrementAndGet();
-            return answered;
-          });
+      workload.run(i, client -> workload.visit(client::ask, requests));
     }
-    for (int i = 0; i <= clients / 4; i++) {
-      var holder = new Leaseholder(i, prefix, new SplittableRandom(i), workload.history);
-      workload.leaseholders.add(holder);
-      workload.run(i, holder::live);
-      workload.watchers.add(ResumingWatcher.start(i, workload.watched(), workload::anyClient));
-    }
+    workload.startLeaseholdersAndWatchers(1 + clients / 4);
     return workload;
+  }
+
+  /// As `startAll`, but all writers and readers share one stock client, which chooses the members.
+  /// One lease holder and one watcher call the members directly.
+  public static Workload startThrough(
+      StockClient shared,
+      int clients,
+      String prefix,
+      Duration pause,
+      Supplier<List<String>> endpoints) {
+    var workload = new Workload(StoreClient::new, endpoints, prefix, pause);
+    for (int i = 0; i < clients; i++) {
+      var requests = new RequestGenerator(i, prefix, true);
+      workload.run(i, _ -> workload.visit(shared::ask, requests));
+    }
+    workload.startLeaseholdersAndWatchers(1);
+    return workload;
+  }
+
+  private void startLeaseholdersAndWatchers(int count) {
+    for (int i = 0; i < count; i++) {
+      var holder = new Leaseholder(i, prefix, new SplittableRandom(i), history);
+      leaseholders.add(holder);
+      run(i, holder::live);
+      watchers.add(ResumingWatcher.start(i, watched(), this::anyClient));
+    }
   }
 
   /// How many writes were acknowledged so far.
@@ -162,11 +171,13 @@ public final class Workload {
         .formatted(operations.size(), acknowledged.get(), unknown, lives().size());
   }
 
-  /// What became of operations whose outcome is unknown.
+  /// The errors of the operations that failed.
   public List<String> failures() {
     return history.operations().stream()
         .map(RecordedOperation::result)
-        .filter(RecordedOperation.Unknown.class::isInstance)
+        .filter(result ->
+            result instanceof RecordedOperation.Unknown
+                || result instanceof RecordedOperation.Rejected)
         .map(Object::toString)
         .distinct()
         .toList();
@@ -196,20 +207,24 @@ public final class Workload {
             }));
   }
 
-  private boolean visit(StoreClient client, RequestGenerator requests) {
+  private boolean visit(
+      Function<RecordedOperation.Request, RecordedOperation.Result> client,
+      RequestGenerator requests) {
     for (int i = 0; i < OPERATIONS_PER_VISIT && !stopping; i++) {
       RecordedOperation.Request request = requests.next();
       RecordedOperation.Result result = history.perform(client, request);
       requests.heard(request, result);
       switch (result) {
         case RecordedOperation.Written _ -> acknowledged.incrementAndGet();
-        case RecordedOperation.Unknown _ -> {
+        case RecordedOperation.Rejected _, RecordedOperation.Unknown _ -> {
+          visits.incrementAndGet();
           return false;
         }
         case RecordedOperation.Seen _, RecordedOperation.Refused _ -> {}
       }
       LockSupport.parkNanos(pause.toNanos());
     }
+    visits.incrementAndGet();
     return true;
   }
 
