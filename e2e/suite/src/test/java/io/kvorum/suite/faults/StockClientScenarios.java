@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,6 +33,7 @@ abstract class StockClientScenarios {
   private static final int CLIENTS = 16;
   private static final Duration PAUSE = Duration.ofMillis(Effort.choose(25, 4));
   private static final int WRITES_BETWEEN = 50;
+  private static final int RANDOM_STRIKES = 3;
 
   abstract StockClient connect(List<String> endpoints);
 
@@ -71,7 +73,7 @@ abstract class StockClientScenarios {
     assertThat(tallies).as("a planned removal fails no call").allMatch(one -> one.failed() == 0);
   }
 
-  /// What the operator does on purpose, then a crash, then a random fault: `-Dseed=N` picks it.
+  /// What the operator does on purpose, and a crash. A soak or `-Dseed=N` adds random faults.
   @Test
   final void history_underPlannedWorkAndFaults_isLinearizable(@TempDir Path folder)
       throws Exception {
@@ -103,9 +105,22 @@ abstract class StockClientScenarios {
     awaitWrites(load);
 
     strike(new Fault.Kill(cluster.indexOf(cluster.leader())), cluster, load);
-    new RandomFaults(Long.getLong("seed", 1), cluster.size()).strike(cluster, load);
+    if (Effort.wanted() == Effort.SOAK || Long.getLong("seed") != null) {
+      strikeAtRandom(cluster, client, load);
+    }
     var _ = remove(cluster.follower(), cluster, client);
     awaitWrites(load);
+  }
+
+  private static void strikeAtRandom(FaultyCluster cluster, StockClient client, Workload load)
+      throws IOException {
+    long seed = Long.getLong("seed", new SplittableRandom().nextLong(1L << 40));
+    System.out.println("-Dseed=" + seed + " replays these faults");
+    var faults = new RandomFaults(seed, cluster.size());
+    for (int i = 0; i < RANDOM_STRIKES; i++) {
+      faults.strike(cluster, load);
+      client.setEndpoints(cluster.endpoints());
+    }
   }
 
   private static void strike(Fault fault, FaultyCluster cluster, Workload load) throws IOException {
