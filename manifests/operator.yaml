@@ -1,4 +1,4 @@
-# Made from charts/kvorum with its default values: ./kvorum test ChartsTest -- -Dgolden=rewrite
+# Made from charts/kvorum with its default values: ./kvorum test ChartsIT -- -Dgolden=rewrite
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -71,7 +71,7 @@ jobs:
           gh release download "$last" --dir "$old" --pattern 'SHA256SUMS*' --pattern "kvorum-${last#v}-linux-amd64.tar.gz"
           openssl dgst -sha256 -verify target/release/kvorum.pub -signature "$old/SHA256SUMS.sig" "$old/SHA256SUMS"
           (cd "$old" && sha256sum --check --ignore-missing SHA256SUMS && tar -xzf kvorum-*.tar.gz)
-          env -u GH_TOKEN ./kvorum test UpgradeTest -- -Dsuite.old="$old/kvorum-${last#v}/kvorum"
+          env -u GH_TOKEN ./kvorum test UpgradeIT -- -Dsuite.old="$old/kvorum-${last#v}/kvorum"
 
       - name: Scan for vulnerabilities
         env:

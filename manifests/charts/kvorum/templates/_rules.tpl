@@ -1,4 +1,4 @@
-{{/* The operator's permissions in a watched namespace. RightsTest compares them with its requests. */}}
+{{/* The operator's permissions in a watched namespace. RightsIT compares them with its requests. */}}
 {{- define "kvorum.rules" -}}
 # StoreClusters: the operator writes their status and manages the finalizer for their volumes.
 - apiGroups: [kvorum.io]

@@ -1,4 +1,4 @@
-# Cases for `promtool test rules`; AlertsTest runs them. Series have a sample each minute.
+# Cases for `promtool test rules`; AlertsIT runs them. Series have a sample each minute.
 #
 # A case has clusters that raise an alert and clusters that nearly do; their names say what is the matter.
 # Each expectation lists all alerts that fire at that time.

@@ -1,0 +1,145 @@
+package io.kvorum.bench.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kvorum.bench.load.LibraryLogging;
+import io.kvorum.testkit.Effort;
+import io.kvorum.testkit.Program;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+/// Every kind of case once, as short as can be, on real etcd, and the comparison with real members.
+@Tag("tools")
+class CompareCommandIT {
+
+  private static final List<String> SHORT =
+      List.of(
+          "--rounds=1",
+          "--settle=0",
+          "--warm-up=0.05",
+          "--duration=0.1",
+          "--pause=0",
+          "--trials=1",
+          "--memory-minutes=0.005",
+          "--key-space-size=100",
+          "--loaded-keys=2000",
+          "--watchers=10",
+          "--clients=5",
+          "--returning-clients=5",
+          "--write-out=json");
+
+  /// Kvorum takes part in every kind in longer runs.
+  private static final String SYSTEMS =
+      Effort.wanted() == Effort.GATE ? "--systems=etcd" : "--systems=etcd,kvorum";
+
+  @TempDir Path folder;
+
+  private JsonNode compare(String... arguments) throws Exception {
+    return compare(0, arguments);
+  }
+
+  private JsonNode compare(int exitCode, String... arguments) throws Exception {
+    Program.needs("etcd", "etcdctl");
+    LibraryLogging.quiet();
+    var all = new ArrayList<>(SHORT);
+    all.addAll(List.of(arguments));
+    all.add("--dir=" + folder);
+    var text = new ByteArrayOutputStream();
+    PrintStream out = System.out;
+    System.setOut(new PrintStream(text, true, StandardCharsets.UTF_8));
+    try {
+      int code =
+          new CommandLine(new CompareCommand())
+              .setCaseInsensitiveEnumValuesAllowed(true)
+              .execute(all.toArray(String[]::new));
+      assertThat(code).isEqualTo(exitCode);
+    } finally {
+      System.setOut(out);
+    }
+    try (Stream<Path> left = Files.list(folder)) {
+      assertThat(left).isEmpty();
+    }
+    return new ObjectMapper().readTree(text.toString(StandardCharsets.UTF_8));
+  }
+
+  private static List<String> names(JsonNode results) {
+    var names = new ArrayList<String>();
+    results.get("cases").forEach(each -> names.add(each.get("case").asText()));
+    return names;
+  }
+
+  @Test
+  void everyKindOnOneMember() throws Exception {
+    JsonNode results =
+        compare(
+            SYSTEMS,
+            "--tls",
+            "--members=1",
+            "--cases=put,range,txn,mixed,lease,watch,loaded,start,memory");
+
+    assertThat(names(results))
+        .containsExactly(
+            "fresh start to first put",
+            "puts in second 1 after a start",
+            "puts in second 2 after a start",
+            "puts in second 3 after a start",
+            "put c5",
+            "range-l after puts c5",
+            "range-l c5",
+            "range-s after puts c5",
+            "range-s c5",
+            "txn compare+put c100",
+            "mixed 80% reads c100",
+            "lease keep-alive c100",
+            "watch, one key",
+            "watch, one key, 100 puts/s",
+            "2,000 keys: load",
+            "2,000 keys: all of them in pages of 10,000",
+            "2,000 keys: etcdctl snapshot save",
+            "2,000 keys: restart to first linearizable read",
+            "2,000 keys: the same after kill -9",
+            "memory after 0 s of puts",
+            "memory 0 s later");
+  }
+
+  @Test
+  void kvorumIsComparedWithEtcdOverTls() throws Exception {
+    JsonNode results = compare("--members=1", "--cases=put,return", "--tls");
+
+    JsonNode put = results.get("cases").get(0).get("figures").get("req/s");
+    assertThat(put.get("kvorum").get("ratio").asDouble()).isPositive();
+    assertThat(put.get("etcd").get("rounds")).hasSize(1);
+    assertThat(names(results)).containsExactly("put c5", "all clients served after kill -9");
+    assertThat(results.at("/cases/1/figures/seconds/kvorum/ratio").asDouble()).isPositive();
+    assertThat(results.at("/systems/0/version").asText()).startsWith("etcd 3.");
+    assertThat(results.at("/systems/1/version").asText()).startsWith("Kvorum ");
+  }
+
+  @Test
+  void aSystemThatFailsLeavesTheResultsOfTheOthers() throws Exception {
+    JsonNode results = compare(1, "--systems=broken=false,etcd", "--members=1", "--cases=put");
+    assertThat(results.at("/failures/0").asText())
+        .startsWith("broken, members: 1: requests: a member exited with code 1");
+    assertThat(results.at("/cases/0/figures").get("req/s").get("etcd").get("rounds")).hasSize(1);
+  }
+
+  @Test
+  void threeMembersLoseOneAndGainOne() throws Exception {
+    JsonNode results = compare(SYSTEMS, "--cases=catch-up,failover");
+
+    assertThat(names(results))
+        .containsExactly("fourth member caught up", "failover after kill -9 of the leader");
+  }
+}

@@ -1,0 +1,195 @@
+package io.kvorum.suite.charts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.marcnuri.helm.Helm;
+import com.marcnuri.helm.LintResult;
+import io.kvorum.testkit.Golden;
+import io.kvorum.testkit.Program;
+import io.kvorum.testkit.ProjectRoot;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// Tests the rendered charts. `-Dgolden=rewrite` regenerates the expected output next to the
+/// example values, the tables in the charts' READMEs, and `rbac.yaml` and `operator.yaml` in
+/// `manifests`.
+@ResourceLock(Chart.HELM)
+@Tag("kubernetes")
+final class ChartsIT {
+
+  private static final Path MANIFESTS = ProjectRoot.find().resolve("manifests");
+  private static final String CRD = "CustomResourceDefinition";
+  private static final String SOURCE = "# Source: ";
+  private static final String VALUES = "## Values\n\n";
+
+  /// The lines that say that Helm has made an object.
+  private static final String OF_HELM = "(?m)^ *(app.kubernetes.io/managed-by|helm.sh/chart): .*\n";
+
+  @ParameterizedTest
+  @EnumSource
+  void lint_findsNothing(Chart chart) {
+    LintResult result = new Helm(chart.folder()).lint().strict().call();
+    assertThat(result.isFailed()).as("%s", result.getMessages()).isFalse();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void version_isThatOfTheProject(Chart chart) throws IOException {
+    JsonNode about = yaml(chart.folder().resolve("Chart.yaml"));
+    assertThat(about.path("appVersion")).isEqualTo(about.path("version"));
+    assertThat(Files.readString(ProjectRoot.find().resolve("pom.xml")))
+        .contains("\n  <version>" + about.path("version").asText() + "</version>");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void readme_listsEveryValue(Chart chart) throws IOException {
+    var table = new ValuesTable(Files.readString(chart.folder().resolve("values.yaml")));
+    assertThat(table.undocumented()).as("values without a '# --' comment").isEmpty();
+    Path readme = chart.folder().resolve("README.md");
+    String text = Files.readString(readme);
+    Golden.file(readme, text.substring(0, text.indexOf(VALUES)) + VALUES + table.markdown());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void examples_renderTheirGoldenTexts(Chart chart) throws IOException {
+    for (Path values : chart.examples()) {
+      Golden.file(
+          Path.of(values.toString().replace(".yaml", ".rendered")),
+          documents(chart.render(Files.readString(values)))
+              .map(ChartsIT::withoutCopiedFiles)
+              .collect(Collectors.joining("---\n")));
+    }
+  }
+
+  private static Stream<String> documents(String rendered) {
+    return Stream.of(rendered.split("(?m)^---\n", -1))
+        .filter(document -> !document.isBlank())
+        .map(document -> document.strip() + "\n");
+  }
+
+  /// What a template copies from `files` is compared with those files below.
+  private static String withoutCopiedFiles(String document) {
+    boolean copies =
+        document.matches("(?s)" + SOURCE + "\\S*/(crds|prometheusrule|dashboards).yaml\n.*");
+    return copies ? document.replaceFirst("(?s)\n(spec|data):\n.*", "\n$1: ...\n") : document;
+  }
+
+  @Test
+  void files_arriveAsTheyAre() throws IOException {
+    List<JsonNode> objects =
+        Chart.objects(
+            Chart.OPERATOR.render(
+                "{prometheusRule: {enabled: true}, dashboards: {enabled: true}}"));
+    assertThat(ofKind(objects, CRD).map(crd -> crd.path("spec")))
+        .usingElementComparator(ChartsIT::compare)
+        .containsExactlyInAnyOrderElementsOf(
+            texts("crds").stream().map(crd -> Chart.objects(crd).getFirst().path("spec")).toList());
+    assertThat(ofKind(objects, "PrometheusRule").map(rule -> rule.path("spec")))
+        .containsExactly(yaml(Chart.OPERATOR.folder().resolve("files/alerts.yaml")));
+    assertThat(
+            ofKind(objects, "ConfigMap")
+                .flatMap(map -> map.path("data").valueStream())
+                .map(JsonNode::asText))
+        .containsExactlyInAnyOrderElementsOf(texts("dashboards"));
+  }
+
+  private static List<String> texts(String folder) throws IOException {
+    var texts = new ArrayList<String>();
+    try (Stream<Path> files = Files.list(Chart.OPERATOR.folder().resolve("files/" + folder))) {
+      for (Path file : files.toList()) {
+        texts.add(Files.readString(file));
+      }
+    }
+    return texts;
+  }
+
+  @Test
+  void kustomize_rendersWhatTheChartDoes() throws IOException {
+    String rendered = Chart.OPERATOR.render("{}").replaceAll(OF_HELM, "");
+    for (String file : List.of("rbac.yaml", "operator.yaml")) {
+      String source = SOURCE + "kvorum/templates/" + file + "\n";
+      Golden.file(
+          MANIFESTS.resolve(file),
+          "# Made from charts/kvorum with its default values: ./kvorum test ChartsIT -- -Dgolden=rewrite\n"
+              + documents(rendered)
+                  .filter(document -> document.startsWith(source))
+                  .map(document -> document.substring(source.length()))
+                  .collect(Collectors.joining("---\n")));
+    }
+
+    Program.Result kustomized =
+        Program.command("kubectl", "kustomize", MANIFESTS.toString()).run(Duration.ofMinutes(2));
+    assertThat(kustomized.exitCode()).as(kustomized.errors()).isZero();
+    // Helm makes the namespace by a flag, and marks the CRDs as its own.
+    var ofChart = new ArrayList<>(Chart.objects(rendered));
+    ofKind(ofChart, CRD).forEach(crd -> ((ObjectNode) crd.path("metadata")).retain("name"));
+    ofChart.add(yaml(MANIFESTS.resolve("namespace.yaml")));
+    assertThat(Chart.objects(kustomized.output()))
+        .usingElementComparator(ChartsIT::compare)
+        .containsExactlyInAnyOrderElementsOf(ofChart);
+  }
+
+  @Test
+  void namedNamespaces_needNoClusterRole() throws IOException {
+    assertThat(
+            Chart.objects(Chart.OPERATOR.render("{watchNamespaces: [a], crds: {enabled: false}}")))
+        .isNotEmpty()
+        .allMatch(object -> object.path("metadata").has("namespace"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "OPERATOR | watchNamespace: [a] | watchNamespace",
+        "OPERATOR | watchNamespaces: a | watchNamespaces",
+        "OPERATOR | image: {digest: latest} | digest",
+        "OPERATOR | rbac: {secrets: {acces: None}} | acces",
+        "OPERATOR | rbac: {secrets: {access: Named}} | rbac.secrets.clusters is empty",
+        "OPERATOR | rbac: {secrets: {clusters: [a]}} | set rbac.secrets.access=Named",
+        "OPERATOR | serviceAccount: {create: false} | serviceAccount.name is empty",
+        "OPERATOR | limits: {allowedImages: [a*]} | allowedImages",
+        "CLUSTER | replicas: 5 | replicas",
+        "CLUSTER | name: 1st | name",
+        "CLUSTER | networkPolicy: {clients: [{matchLabels: {a: b}}]} | matchLabels"
+      })
+  void wrongValue_isRefusedByItsName(Chart chart, String values, String words) {
+    assertThatThrownBy(() -> chart.render(values)).hasMessageContaining(words);
+  }
+
+  /// Zero for equal objects. Helm writes 9.0 as 9, which is the same to Kubernetes.
+  private static int compare(JsonNode one, JsonNode other) {
+    Comparator<JsonNode> values =
+        (a, b) ->
+            a.isNumber() && b.isNumber()
+                ? Double.compare(a.asDouble(), b.asDouble())
+                : a.toString().compareTo(b.toString());
+    return one.equals(values, other) ? 0 : 1;
+  }
+
+  private static Stream<JsonNode> ofKind(List<JsonNode> objects, String kind) {
+    return objects.stream().filter(object -> object.path("kind").asText().equals(kind));
+  }
+
+  private static JsonNode yaml(Path file) throws IOException {
+    return Chart.objects(Files.readString(file)).getFirst();
+  }
+}

@@ -1,0 +1,126 @@
+package io.kvorum.suite.gateway;
+
+import io.kvorum.suite.members.MemberCluster;
+import io.kvorum.suite.members.Product;
+import io.kvorum.testkit.Certificates;
+import io.kvorum.testkit.Golden;
+import io.kvorum.testkit.ProjectRoot;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Sends the same requests to the installed etcd and to Kvorum. If they respond alike, the script
+/// has one response. Otherwise it has both, below a comment that says why.
+///
+/// - `post <path>` and `request <method> <path>` send the input as the body, with curl
+/// - `sign-in <user> <password>` gets a token for later requests, `as <user>` selects a user's last
+///   token, `token <text>` sets any token, and `token` clears it
+/// - `patience <text>` sets the `Grpc-Timeout` header of later requests
+/// - `show <certificate>` sets the client certificate of later requests
+/// - `open <name> <path>` opens a stream, `lines <name> <n>` waits for n lines, and `close <name>`
+///   closes it
+/// - `socket <name> <path>` opens a WebSocket, `say <name>` sends the input on it and waits for a
+///   message, `hear <name>` waits for one more
+///
+/// IDs and terms are masked.
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Tag("store")
+final class GatewayIT {
+
+  private static final Path SCRIPTS =
+      ProjectRoot.find().resolve("e2e/suite/src/test/resources/gateway");
+
+  @TempDir private static Path folder;
+
+  private static final List<Pair> OPEN = new ArrayList<>();
+
+  /// A member, and a client of it.
+  private record Side(MemberCluster member, JsonClient client) implements AutoCloseable {
+    static Side start(Product product, boolean tls) throws Exception {
+      Path data = Files.createTempDirectory(folder, "member");
+      Certificates certificates = tls ? new Certificates(data) : null;
+      if (certificates != null) {
+        certificates.issueNameless("nameless", "IP:127.0.0.1");
+      }
+      MemberCluster member =
+          certificates == null
+              ? new MemberCluster(product, data, 1)
+              : MemberCluster.withTls(product, data, 1, certificates);
+      member.start("--bcrypt-cost=4");
+      return new Side(
+          member,
+          new JsonClient(
+              (certificates == null ? "http://" : "https://") + member.endpoints(), certificates));
+    }
+
+    @Override
+    public void close() {
+      client.close();
+      member.close();
+    }
+  }
+
+  /// Both products; started with the first command of a script.
+  private static final class Pair implements AutoCloseable {
+    private final boolean tls;
+    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private @Nullable Side etcd;
+    private @Nullable Side kvorum;
+
+    Pair(boolean tls) {
+      this.tls = tls;
+      OPEN.add(this);
+    }
+
+    String run(Golden.Case command) throws Exception {
+      Side theirs = etcd;
+      Side ours = kvorum;
+      if (theirs == null || ours == null) {
+        theirs = Side.start(Product.ETCD, tls);
+        etcd = theirs;
+        ours = Side.start(Product.KVORUM, tls);
+        kvorum = ours;
+      }
+      JsonClient reference = theirs.client();
+      Future<String> awaited = threads.submit(() -> reference.run(command));
+      String actual = ours.client().run(command);
+      String expected = awaited.get();
+      return actual.equals(expected) ? actual : "etcd 3.4: " + expected + "\nkvorum: " + actual;
+    }
+
+    @Override
+    public void close() {
+      threads.close();
+      Stream.of(etcd, kvorum).filter(Objects::nonNull).forEach(Side::close);
+    }
+  }
+
+  @AfterAll
+  static void stop() {
+    OPEN.forEach(Pair::close);
+  }
+
+  @TestFactory
+  List<DynamicTest> inPlaintext() {
+    return Golden.scripts(SCRIPTS.resolve("plaintext"), () -> new Pair(false)::run);
+  }
+
+  @TestFactory
+  List<DynamicTest> withCertificates() {
+    return Golden.scripts(SCRIPTS.resolve("certificates"), () -> new Pair(true)::run);
+  }
+}

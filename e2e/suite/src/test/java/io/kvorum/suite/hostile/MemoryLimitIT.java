@@ -1,0 +1,191 @@
+package io.kvorum.suite.hostile;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.StatusRuntimeException;
+import io.kvorum.node.proto.etcd.LeaseGrantRequest;
+import io.kvorum.node.proto.etcd.LeaseGrpc;
+import io.kvorum.suite.history.StoreClient;
+import io.kvorum.suite.members.MemberCluster;
+import io.kvorum.suite.members.MemberProcess;
+import io.kvorum.suite.members.Product;
+import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Effort;
+import io.kvorum.testkit.Program;
+import io.kvorum.testkit.hostile.RawHttp2Connection;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// A member has a Pod's memory limit, and clients try to make it exceed that limit.
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag("store")
+final class MemoryLimitIT {
+
+  private static final Duration BOUND = Duration.ofMinutes(3);
+  private static final String MEGABYTE = "v".repeat(1 << 20);
+  private static final int WRITERS = 20;
+  private static final int HOARDERS = 3;
+
+  @TempDir private Path folder;
+
+  static IntStream limits() {
+    return IntStream.of(256, 512, 1_024).limit(Effort.choose(1, 3));
+  }
+
+  @ParameterizedTest
+  @MethodSource("limits")
+  void member_staysWithinItsLimit_andServes(int megabytes) throws Exception {
+    try (var group = new MemoryGroup(megabytes);
+        var member = MemberProcess.named("infra0", folder, "localhost");
+        var polite = new StoreClient(member.endpoint(), BOUND)) {
+      List<String> flags = member.flags("--", true, "infra0=" + member.peerUrl(), "new");
+      member.start(
+          group
+              .limit(member.launch().words())
+              .with(flags.toArray(String[]::new))
+              .with("--quota-backend-bytes=" + (8L << 30)));
+      member.awaitHealthy();
+      polite.put(MemoryAttack.READ, "v".repeat(MemoryAttack.BYTES));
+
+      writeLargeValues(member, megabytes);
+      assertWithin(member, megabytes, group + ", values of 1 MB");
+
+      for (MemoryAttack hoard : MemoryAttack.values()) {
+        var hoarders = new ArrayList<RawHttp2Connection>();
+        while (hoarders.size() < HOARDERS) {
+          hoarders.add(hoard(member, hoard, (megabytes << 20) / MemoryAttack.BYTES / HOARDERS));
+        }
+        member
+            .program()
+            .awaitWhileAlive(
+                "a put beside " + hoard,
+                BOUND,
+                () -> polite.put(MemoryAttack.WATCHED, "v".repeat(200_000)) > 0);
+        assertThat(polite.get(MemoryAttack.READ, false).getCount()).isOne();
+        assertWithin(member, megabytes, group + ", " + hoard);
+        for (RawHttp2Connection hoarder : hoarders) {
+          hoarder.close();
+        }
+      }
+    }
+  }
+
+  private static RawHttp2Connection hoard(MemberProcess member, MemoryAttack hoard, int pieces)
+      throws Exception {
+    var connection = new RawHttp2Connection(member.address(), hoard.port());
+    IntStream.range(0, pieces)
+        .forEach(piece -> connection.send(frames -> hoard.add(frames, 2 * piece + 1)));
+    assertThat(connection.awaitRead(BOUND)).as("%s is read", hoard).isTrue();
+    return connection;
+  }
+
+  private static void writeLargeValues(MemberProcess member, int count) throws Exception {
+    var left = new AtomicInteger(count);
+    Callable<Boolean> writer =
+        () -> {
+          try (var client = new StoreClient(member.endpoint(), BOUND)) {
+            for (int number = left.get(); number > 0; number = left.decrementAndGet()) {
+              String key = "large" + number % WRITERS;
+              member.program().awaitWhileAlive("a put", BOUND, () -> isPut(client, key));
+            }
+          }
+          return true;
+        };
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (Future<Boolean> written : threads.invokeAll(Collections.nCopies(WRITERS, writer))) {
+        written.get();
+      }
+    }
+  }
+
+  private static boolean isPut(StoreClient client, String key) {
+    try {
+      return client.put(key, MEGABYTE) > 0;
+    } catch (StatusRuntimeException refused) {
+      assertThat(refused).hasMessageContaining("etcdserver: ");
+      return false;
+    }
+  }
+
+  private static void assertWithin(MemberProcess member, int megabytes, String when)
+      throws IOException {
+    assertThat(member.program().errors())
+        .as(when)
+        .doesNotContain("MemoryError", "\"level\":\"error\"", "Exception");
+    // Pages of files do not count: the kernel takes them back when it needs room.
+    String status = Files.readString(Path.of("/proc/" + member.program().pid() + "/status"));
+    long taken = Long.parseLong(status.replaceFirst("(?s).*RssAnon:\\s*(\\d+).*", "$1")) >> 10;
+    System.out.printf("%s: %d MB%n", when, taken);
+    assertThat(taken).as(when).isLessThan(megabytes);
+  }
+
+  /// The quota does not count the tree of API v2, which could fill the disk.
+  @Test
+  void treeWithoutEnd_isRefused_andCanBeDeleted() {
+    try (var cluster =
+        new MemberCluster(Product.KVORUM, folder, 1)
+            .start("--enable-v2", "--quota-backend-bytes=200000")) {
+      String keys = "http://" + cluster.endpoints() + "/v2/keys/queue";
+      Program.Launch post =
+          Program.command("curl", "-s", keys, "-d", "value=" + "v".repeat(MemoryAttack.BYTES));
+      assertThat(post.run(BOUND).output()).contains("\"action\":\"create\"");
+
+      Await.until(
+          "a refusal", BOUND, () -> post.run(BOUND).output().contains("database space exceeded"));
+
+      assertThat(
+              Program.command("curl", "-s", "-XDELETE", keys + "?recursive=true")
+                  .run(BOUND)
+                  .output())
+          .contains("\"action\":\"delete\"");
+    }
+  }
+
+  /// Every member keeps all leases in memory, also after a restart.
+  @Test
+  void leasesWithoutEnd_areRefused() throws Exception {
+    try (var member = MemberProcess.named("infra0", folder, "localhost");
+        var client = new StoreClient(member.endpoint(), BOUND)) {
+      List<String> flags = member.flags("--", true, "infra0=" + member.peerUrl(), "new");
+      member.start(
+          member
+              .launch()
+              .environment("KVORUM_JAVA_OPTS", "-Xmx32m")
+              .with(flags.toArray(String[]::new)));
+      member.awaitHealthy();
+      var leases = LeaseGrpc.newFutureStub(client.channel());
+      var grant = LeaseGrantRequest.newBuilder().setTTL(100_000).build();
+
+      assertThatThrownBy(
+              () -> {
+                while (true) {
+                  for (var granted :
+                      Stream.generate(() -> leases.leaseGrant(grant)).limit(500).toList()) {
+                    granted.get();
+                  }
+                }
+              })
+          .hasMessageContaining("too many leases");
+      assertThat(client.put("still", "here")).isPositive();
+    }
+  }
+}

@@ -1,0 +1,37 @@
+package io.kvorum.suite.kubernetes;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.ResourceAccessMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
+
+/// A user caps the feature level in the spec, sees it in the status, and then lets it rise.
+@ResourceLock(value = SharedKubernetes.NODES, mode = ResourceAccessMode.READ)
+@ExtendWith(SharedKubernetes.class)
+@AnyKubernetes
+@Tag("kubernetes")
+final class FeatureLevelIT {
+
+  private static final String NAME = "held";
+  private static final int HELD = 2;
+
+  @Test
+  void heldLevel_risesWhenTheLimitIsRemoved(Kubernetes kubernetes) {
+    try {
+      kubernetes.applyCluster(
+          NAME, "replicas: 1, version: 0.1.0, config: {maxFeatureLevel: %d}".formatted(HELD));
+      Kubernetes.await("the level is held", TrialCluster.SETTLES, () -> level(kubernetes) == HELD);
+
+      kubernetes.patch(NAME, "{\"config\":{\"maxFeatureLevel\":null}}");
+
+      Kubernetes.await("the level rises", TrialCluster.SETTLES, () -> level(kubernetes) > HELD);
+    } finally {
+      kubernetes.kubectl("delete", "kvc", NAME, "--ignore-not-found");
+    }
+  }
+
+  private static int level(Kubernetes kubernetes) {
+    return kubernetes.storeCluster(NAME).at("/status/featureLevel").asInt();
+  }
+}

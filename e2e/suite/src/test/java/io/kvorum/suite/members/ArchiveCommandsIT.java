@@ -1,0 +1,173 @@
+package io.kvorum.suite.members;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kvorum.testkit.Program;
+import io.kvorum.testkit.s3.S3Server;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// `ctl backup`, `backup verify` and `restore`, with real members, real etcd and an S3 server.
+@Timeout(1_200)
+@Tag("store")
+final class ArchiveCommandsIT {
+
+  private static final Duration BOUND = Duration.ofMinutes(5);
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  @TempDir private Path folder;
+
+  private final List<String> commonFlags = new ArrayList<>();
+
+  @Test
+  void kvorumsChain_isProven_andRestoresToEachPoint() throws Exception {
+    String uri = folder.resolve("archive").toString();
+    try (var from = new MemberCluster(Product.KVORUM, dir("from"), 2).start();
+        var contents = new StoreContents(from.member(0).endpoint())) {
+      commonFlags.add("--endpoints=" + from.endpoints());
+      from.succeed("put", "first", "1");
+      JsonNode full = succeed("backup", uri, "--delta");
+      assertThat(full.path("kind").asText()).isEqualTo("Full");
+
+      // It compacts what no backup has yet, so only the hold lets the delta continue.
+      List<Long> revisions = contents.fill();
+      from.succeed("user", "add", "alice:wonder");
+      JsonNode delta = succeed("backup", uri, "--delta");
+      assertThat(delta.path("kind").asText()).as(delta.toString()).isEqualTo("Delta");
+      StoreContents.Read saved = contents.read(revisions);
+
+      from.succeed("put", "late", "1");
+      JsonNode verified = succeed("backup", "verify", uri, "--keep-last=2");
+      long newest = revisions.getLast() + 1;
+      assertThat(verified.at("/verified/revision").asLong()).isEqualTo(newest);
+      assertThat(verified.path("hash").asLong())
+          .isEqualTo(Integer.toUnsignedLong(contents.hash(newest)));
+      assertThat(verified.has("warning")).as(verified.toString()).isFalse();
+
+      try (var to = new MemberCluster(Product.KVORUM, dir("to"), 1)) {
+        restore(uri, to, "--time=" + delta.path("time").asText());
+        requireSame(to, revisions, saved);
+        assertThat(to.succeed("user", "list")).isEqualTo("alice\n");
+      }
+      JsonNode earlier =
+          succeed("restore", uri, dataDir("earlier"), "--revision=" + revisions.get(1));
+      assertThat(earlier.path("revision").asLong()).isEqualTo(revisions.get(1));
+      assertThat(earlier.path("leases").asInt()).as("the one that keys have").isOne();
+      newestIsRestoredOnce_andDamageIsRefused(uri, verified, delta);
+    }
+  }
+
+  private void newestIsRestoredOnce_andDamageIsRefused(
+      String uri, JsonNode verified, JsonNode delta) throws IOException {
+    Files.write(file(verified), new byte[1]);
+    JsonNode restored = succeed("restore", uri, dataDir("newest"), "--if-missing");
+    assertThat(restored.path("revision")).isEqualTo(verified.path("revision"));
+    assertThat(restored.path("warning").asText()).contains(verified.path("uri").asText());
+
+    byte[] bytes = Files.readAllBytes(file(delta));
+    bytes[bytes.length / 2] ^= 1;
+    Files.write(file(delta), bytes);
+    JsonNode again = succeed("restore", uri, dataDir("newest"), "--if-missing");
+    assertThat(again.path("clusterID")).isEqualTo(restored.path("clusterID"));
+    assertThat(again.path("sourceClusterID")).isEqualTo(verified.path("clusterID"));
+    JsonNode error = run(1, "restore", uri, dataDir("never")).path("error");
+    assertThat(error.path("reason").asText()).isEqualTo("Damaged");
+    assertThat(error.path("message").asText())
+        .contains(delta.path("uri").asText() + " is altered")
+        .contains("can still be restored is 2 ");
+    assertThat(folder.resolve("never")).doesNotExist();
+  }
+
+  @Test
+  void etcd_goesIntoABucket_andComesBackAsEitherProduct() throws Exception {
+    try (var s3 = new S3Server(dir("s3"));
+        var from = new MemberCluster(Product.ETCD, dir("from"), 1).start();
+        var contents = new StoreContents(from.member(0).endpoint())) {
+      Path bucket = s3.createBucket("backups");
+      commonFlags.addAll(List.of("--s3-endpoint=" + s3.endpoint(), "--s3-path-style"));
+      List<Long> revisions = contents.fill();
+      StoreContents.Read saved = contents.read(revisions);
+      JsonNode verified =
+          succeed("backup", "verify", "s3://backups/etcd", "--endpoints=" + from.endpoints());
+      assertThat(verified.at("/verified/revision").asLong()).isEqualTo(revisions.getLast());
+      assertThat(verified.path("fullBackups").asInt()).isOne();
+
+      try (var to = new MemberCluster(Product.KVORUM, dir("kvorum"), 1)) {
+        restore("s3://backups/etcd", to);
+        requireSame(to, revisions, saved);
+        verified =
+            succeed("backup", "s3://backups/kvorum", "--endpoints=" + to.member(0).endpoint());
+      }
+      try (var to = new MemberCluster(Product.ETCD, dir("etcd"), 1)) {
+        String object = verified.path("uri").asText().substring("s3://backups/".length());
+        Backup.restore(to.member(0), Product.ETCD, to.initialCluster(), bucket.resolve(object));
+        requireSame(to, revisions, saved);
+      }
+    }
+  }
+
+  private void restore(String uri, MemberCluster to, String... more) throws IOException {
+    MemberProcess member = to.member(0);
+    var words = new ArrayList<>(List.of("restore", uri));
+    words.add("--name=" + member.name());
+    words.add("--data-dir=" + member.dataFolder());
+    words.add("--initial-cluster=" + to.initialCluster());
+    words.add("--initial-cluster-token=suite");
+    words.add("--initial-advertise-peer-urls=" + member.peerUrl());
+    words.addAll(List.of(more));
+    succeed(words.toArray(String[]::new));
+  }
+
+  private static void requireSame(
+      MemberCluster to, List<Long> revisions, StoreContents.Read saved) {
+    to.start();
+    try (var contents = new StoreContents(to.member(0).endpoint())) {
+      assertThat(contents.revision()).isEqualTo(revisions.getLast());
+      StoreContents.Read restored = contents.read(revisions);
+      assertThat(restored.hashes()).isEqualTo(saved.hashes());
+      assertThat(restored.leases()).isEqualTo(saved.leases());
+    }
+  }
+
+  private JsonNode succeed(String... words) throws IOException {
+    return run(0, words);
+  }
+
+  /// Runs ctl, and returns its result file. It must leave no work file.
+  private JsonNode run(int exitCode, String... words) throws IOException {
+    Path result = folder.resolve("result.json");
+    Path work = folder.resolve("work");
+    Program.Launch launch =
+        Product.ctl()
+            .with(words)
+            .with(commonFlags.toArray(String[]::new))
+            .with("--result-file=" + result, "--work-dir=" + work, "--command-timeout=2m");
+    S3Server.CREDENTIALS.forEach(launch::environment);
+    Program.Result ended = launch.run(BOUND);
+    assertThat(ended.exitCode()).as(ended.errors()).isEqualTo(exitCode);
+    assertThat(work).isEmptyDirectory();
+    return JSON.readTree(result.toFile());
+  }
+
+  private static Path file(JsonNode result) {
+    return Path.of(result.path("uri").asText().substring("file://".length()));
+  }
+
+  private String dataDir(String name) {
+    return "--data-dir=" + folder.resolve(name);
+  }
+
+  private Path dir(String name) throws IOException {
+    return Files.createDirectory(folder.resolve(name));
+  }
+}

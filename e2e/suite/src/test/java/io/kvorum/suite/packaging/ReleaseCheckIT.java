@@ -1,0 +1,102 @@
+package io.kvorum.suite.packaging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.testkit.Program;
+import io.kvorum.testkit.ProjectRoot;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// What `./kvorum release` checks before it builds, in a Git repository with copies of our files.
+@Tag("packaging")
+final class ReleaseCheckIT {
+
+  private static final Duration BOUND = Duration.ofMinutes(1);
+  private static final String COMMIT =
+      "git add . && git -c user.name=T -c user.email=t@example.org commit -qm files";
+
+  @TempDir private Path folder;
+
+  @BeforeEach
+  void copyTheProject() throws IOException {
+    Program.needs("git", "openssl");
+    Files.createDirectory(folder.resolve("project"));
+    shell(
+        """
+        (cd "$ROOT" && tar -c kvorum pom.xml CHANGELOG.md manifests packaging/*.sh packaging/release) | tar -x
+        openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out ../key
+        git init -q
+        """
+            + COMMIT);
+  }
+
+  @Test
+  void versionsOfThisProject_agree() {
+    Program.Result result = release("--key", "../key", "--check");
+
+    assertThat(result.exitCode()).as(result.errors()).isZero();
+    assertThat(result.output()).contains("can be released");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "manifests/charts/kvorum/Chart.yaml, ^version:",
+    "manifests/charts/kvorum-cluster/Chart.yaml, ^appVersion:",
+    "manifests/operator.yaml, kvorum.operator:",
+    "manifests/samples/production.yaml, ^  version:",
+    "CHANGELOG.md, ^##"
+  })
+  void anotherVersion_isNamedWithItsFile(String file, String line) {
+    shell("sed -i '/%s/s/[0-9][0-9]*\\./99./' %s && %s".formatted(line, file, COMMIT));
+
+    assertRefused(release("--key", "../key"), "these lines have another", file + ":", "99.");
+  }
+
+  @Test
+  void uncommittedFile_isNamed() {
+    shell("touch forgotten");
+
+    assertRefused(release("--key", "../key"), "not committed", "forgotten");
+  }
+
+  @Test
+  void missingOrWrongKey_isRefusedWithTheWayToMakeOne() {
+    shell("openssl pkey -in ../key -pubout -out ../public");
+
+    assertRefused(release(), "needs --key", "openssl genpkey");
+    assertRefused(release("--key", "../absent"), "cannot read the key ../absent");
+    assertRefused(release("--key", "../public"), "../public is not an ECDSA P-256 private key");
+  }
+
+  private void assertRefused(Program.Result result, String... words) {
+    assertThat(result.exitCode()).isOne();
+    assertThat(result.errors()).contains(words);
+    assertThat(folder.resolve("project/target")).doesNotExist();
+  }
+
+  private Program.Result release(String... arguments) {
+    Path project = folder.resolve("project");
+    return Program.command(project.resolve("kvorum").toString(), "release")
+        .with(arguments)
+        .in(project)
+        .run(BOUND);
+  }
+
+  private void shell(String script) {
+    Program.Result result =
+        Program.command("bash", "-ec", script)
+            .environment("ROOT", ProjectRoot.find().toString())
+            .environment("GIT_CONFIG_GLOBAL", "/dev/null")
+            .in(folder.resolve("project"))
+            .run(BOUND);
+    assertThat(result.exitCode()).as(result.errors()).isZero();
+  }
+}

@@ -1,0 +1,175 @@
+package io.kvorum.operator.store;
+
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import io.kvorum.node.proto.etcd.ClusterGrpc;
+import io.kvorum.node.proto.etcd.MaintenanceGrpc;
+import io.kvorum.node.proto.etcd.MemberAddRequest;
+import io.kvorum.node.proto.etcd.MemberAddResponse;
+import io.kvorum.node.proto.etcd.ResponseHeader;
+import io.kvorum.node.proto.etcd.StatusRequest;
+import io.kvorum.node.proto.etcd.StatusResponse;
+import io.kvorum.operator.store.AdminClient.StatusOutcome;
+import io.kvorum.testkit.Await;
+import io.kvorum.testkit.Certificates;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("kubernetes")
+final class AdminClientIT {
+
+  private static Server member() throws IOException {
+    return member(null);
+  }
+
+  /// A member that leads, and refuses changes.
+  private static Server member(@Nullable SslContext tls) throws IOException {
+    return NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+        .sslContext(tls)
+        .addService(
+            new MaintenanceGrpc.MaintenanceImplBase() {
+              @Override
+              public void status(StatusRequest request, StreamObserver<StatusResponse> answer) {
+                answer.onNext(
+                    StatusResponse.newBuilder()
+                        .setHeader(ResponseHeader.newBuilder().setClusterId(10).setMemberId(11))
+                        .setLeader(11)
+                        .build());
+                answer.onCompleted();
+              }
+            })
+        .addService(
+            new ClusterGrpc.ClusterImplBase() {
+              @Override
+              public void memberAdd(
+                  MemberAddRequest request, StreamObserver<MemberAddResponse> answer) {
+                answer.onError(
+                    Status.UNAVAILABLE
+                        .withDescription("etcdserver: unhealthy cluster")
+                        .asRuntimeException());
+              }
+            })
+        .build()
+        .start();
+  }
+
+  private static MemberEndpoint at(int port) {
+    return new MemberEndpoint("127.0.0.1", port, "demo-1", null);
+  }
+
+  @Test
+  void oneMemberThatHangs_keepsNobodyFromAnswering() throws IOException {
+    Server member = member();
+    try (var stores = new AdminClient();
+        var hangs = new ServerSocket(0)) {
+      Map<String, StatusOutcome> outcomes =
+          stores.statuses(Map.of("well", at(member.getPort()), "hangs", at(hangs.getLocalPort())));
+      assertThat(outcomes.get("well"))
+          .isInstanceOfSatisfying(
+              StatusOutcome.Replied.class,
+              replied -> assertThat(replied.reply().leader()).isEqualTo("b"));
+      assertThat(outcomes.get("hangs")).isInstanceOf(StatusOutcome.Silent.class);
+    } finally {
+      member.shutdownNow();
+    }
+  }
+
+  /// A member that the operator did not create may advertise such a name.
+  @Test
+  void hostWithAnUnderscore_isLookedUp() {
+    try (var stores = new AdminClient()) {
+      var endpoint = new MemberEndpoint("etcd_1.invalid", 2379, "etcd_1.invalid", null);
+      assertThat(stores.statuses(Map.of("other", endpoint)).get("other"))
+          .isInstanceOf(StatusOutcome.Silent.class);
+    }
+  }
+
+  @Test
+  void refusal_isToldInTheStoresWords() throws IOException {
+    Server member = member();
+    try (var stores = new AdminClient()) {
+      assertThatThrownBy(() -> stores.addLearner(at(member.getPort()), "http://x:2380"))
+          .isInstanceOf(StoreException.class)
+          .hasMessageContaining("etcdserver: unhealthy cluster");
+    } finally {
+      member.shutdownNow();
+    }
+  }
+
+  /// Tools write keys in three forms; cert-manager's own is the oldest.
+  @Test
+  void keysInEveryForm_openAMember(@TempDir Path folder) throws Exception {
+    var certificates = new Certificates(folder);
+    certificates.issue("sec1", "DNS:demo-1");
+    certificates.issueRsa("pkcs1", "DNS:demo-1");
+    certificates.issue("pkcs8", "DNS:demo-1");
+    certificates.rewriteKey("pkcs8", "new");
+    Files.move(folder.resolve("new.key"), folder.resolve("pkcs8.key"), REPLACE_EXISTING);
+    MemberEndpoint.Certificates own = secret(folder, "sec1");
+    Server member =
+        member(
+            GrpcSslContexts.configure(
+                    SslContextBuilder.forServer(own.privateKey(), own.chain("tls.crt")))
+                .trustManager(own.chain("ca.crt"))
+                .clientAuth(ClientAuth.REQUIRE)
+                .build());
+    try (var stores = new AdminClient()) {
+      for (String form : List.of("sec1", "pkcs1", "pkcs8")) {
+        var endpoint =
+            new MemberEndpoint("127.0.0.1", member.getPort(), "demo-1", secret(folder, form));
+        // A first handshake on a loaded machine may take longer than the operator waits at once.
+        Await.until(
+            "an answer to a key as " + form,
+            Duration.ofMinutes(2),
+            () ->
+                stores.statuses(Map.of(form, endpoint)).get(form) instanceof StatusOutcome.Replied);
+      }
+    } finally {
+      member.shutdownNow();
+    }
+  }
+
+  private static MemberEndpoint.Certificates secret(Path folder, String name) throws IOException {
+    return new MemberEndpoint.Certificates(
+        "demo-client",
+        Map.of(
+            "ca.crt", Files.readString(folder.resolve("ca.crt")),
+            "tls.crt", Files.readString(folder.resolve(name + ".crt")),
+            "tls.key", Files.readString(folder.resolve(name + ".key"))));
+  }
+
+  @Test
+  void secretWithoutItsAuthority_isNamed() {
+    var tls =
+        new MemberEndpoint.Certificates("demo-client", Map.of("tls.crt", "x", "tls.key", "x"));
+    try (var stores = new AdminClient()) {
+      assertThat(
+              stores.statuses(Map.of("demo-1", new MemberEndpoint("127.0.0.1", 1, "demo-1", tls))))
+          .containsEntry(
+              "demo-1",
+              new StatusOutcome.Silent(
+                  "TLS at 127.0.0.1:1: Secret demo-client cannot be used: it has no ca.crt"));
+    }
+  }
+}
