@@ -8,7 +8,10 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/// Checks that a cluster without faults makes progress within a time limit.
+/// Checks that a cluster without faults makes progress within a time limit, and ends with every
+/// acknowledged write.
+///
+/// A damaged log may cost the quorum. The log is then repaired, and all goals still apply.
 final class LivenessChecker {
   /// The limit for each goal. Several elections may be needed, because timeouts are random and
   /// votes may split.
@@ -32,9 +35,6 @@ final class LivenessChecker {
   private int nextLease = FIRST_LEASE;
   private @Nullable ClientOperation underWay;
 
-  /// Decided only after a whole wait, in which the members could learn all that is left to know.
-  private boolean isLastChangeLost;
-
   LivenessChecker(Simulation simulation) {
     this.simulation = simulation;
   }
@@ -51,12 +51,13 @@ final class LivenessChecker {
         require("member " + machine.id + " can read", () -> reads(machine, read));
       }
     }
-    // A change that was requested before the faults ended may have added a member meanwhile.
-    require("all members have caught up", () -> allReach(goal));
     if (simulation.leases.any()) {
       requireLeasesToEnd();
     }
-    for (SimulatedProcess process : hasQuorum() ? currentMembers() : List.<SimulatedProcess>of()) {
+    // A change that was requested before the faults ended may have added a member meanwhile.
+    require("all members have caught up", () -> allReach(goal));
+    Invariant.check(!currentMembers().isEmpty(), "a member is left to hold what was acknowledged");
+    for (SimulatedProcess process : currentMembers()) {
       simulation.oracle.holdsAcknowledged(process.state().view(), goal);
       simulation.oracle.checkState(process.machine.id, process.state().view(), true);
     }
@@ -71,8 +72,11 @@ final class LivenessChecker {
       require("a lease is granted", this::grants);
     }
     for (int tick = 0; tick < MAX_LEASE_TICKS; tick++) {
-      if (simulation.leases.allEnded() || !hasQuorum()) {
+      if (simulation.leases.allEnded()) {
         return;
+      }
+      if (!hasQuorum(newestMembership())) {
+        repairLogs();
       }
       if (restless && tick % LEADER_TERM_TICKS == LEADER_TERM_TICKS - 1) {
         List<SimulatedProcess> members = currentMembers();
@@ -97,12 +101,7 @@ final class LivenessChecker {
     return false;
   }
 
-  /// Whether a quorum remains without the members that lost their logs. If not, no progress is
-  /// required.
-  private boolean hasQuorum() {
-    return !isLastChangeLost && hasQuorum(newestMembership());
-  }
-
+  /// Whether a quorum remains without the members that lost their logs.
   private boolean hasQuorum(Membership members) {
     if (members.voters().isEmpty()) {
       return simulation.machines().stream().noneMatch(SimulatedMachine::isBroken);
@@ -115,20 +114,38 @@ final class LivenessChecker {
   }
 
   private void require(String goal, BooleanSupplier isReached) {
-    for (int tick = 0; tick < MAX_TICKS; tick++) {
-      if (isReached.getAsBoolean() || !hasQuorum()) {
+    if (reaches(isReached)) {
+      return;
+    }
+    if (!hasQuorum(newestMembership()) || isStuckBeforeLastChange()) {
+      repairLogs();
+      if (reaches(isReached)) {
         return;
+      }
+    }
+    throw new Invariant.Violation("liveness: " + goal + " within " + MAX_TICKS + " ticks");
+  }
+
+  /// Gives up at once when the quorum is lost.
+  private boolean reaches(BooleanSupplier isReached) {
+    for (int tick = 0; tick < MAX_TICKS && hasQuorum(newestMembership()); tick++) {
+      if (isReached.getAsBoolean()) {
+        return true;
       }
       simulation.pass(1);
     }
-    isLastChangeLost = isStuckBeforeLastChange();
-    if (!isLastChangeLost) {
-      throw new Invariant.Violation("liveness: " + goal + " within " + MAX_TICKS + " ticks");
-    }
+    return false;
+  }
+
+  private void repairLogs() {
+    simulation.machines().stream()
+        .filter(SimulatedMachine::isBroken)
+        .forEach(SimulatedMachine::repairLog);
   }
 
   /// Whether a lost log held the only proof that the last change is committed. The others then keep
-  /// an older membership, in which that loss may have cost the quorum.
+  /// an older membership, in which that loss may have cost the quorum. Ask only after a whole wait,
+  /// in which the members could learn all that is left to know.
   private boolean isStuckBeforeLastChange() {
     Membership newest = newestMembership();
     return !currentMembers().isEmpty()

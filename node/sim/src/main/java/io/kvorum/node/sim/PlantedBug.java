@@ -41,5 +41,9 @@ public enum PlantedBug {
   ANSWERS_BEFORE_PUBLISHING,
 
   /// A commit that waited goes to all followers, also to those that lack the entries.
-  TELLS_ALL_OF_HELD_COMMIT
+  TELLS_ALL_OF_HELD_COMMIT,
+
+  /// A member that finds its log damaged deletes its state. Only a run that loses its quorum with
+  /// that member can show this.
+  DISCARDS_STATE_WITH_DAMAGED_LOG
 }

@@ -274,16 +274,17 @@ final class SafetyChecker {
   }
 
   /// The statistics of this run.
-  Simulation.Summary summary(int operations, int undecided, long ticks, LeaseClients leases) {
+  Simulation.Summary summary(Simulation simulation, int undecided) {
     return new Simulation.Summary(
         acknowledged,
-        operations,
+        simulation.clients.ended(),
         delivered,
         leaders.size(),
         highestApplied,
         undecided,
-        ticks,
-        leases.renewals(),
-        leases.expiries());
+        simulation.schedule.now() / Simulation.TICK,
+        simulation.leases.renewals(),
+        simulation.leases.expiries(),
+        simulation.machines().stream().anyMatch(SimulatedMachine::wasRepaired));
   }
 }

@@ -12,6 +12,7 @@ import io.kvorum.node.core.replica.MemberRecord;
 import io.kvorum.node.core.replica.PeerMessage;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -52,16 +53,21 @@ final class SimulatedMachine {
   private int starts;
   private boolean gone;
 
-  /// Whether a bit of its log has flipped, and whether it has noticed.
-  private boolean altered;
+  /// The byte of its log in which a bit has flipped, as it was before.
+  private @Nullable LogByte altered;
 
+  /// Whether it has noticed the flipped bit.
   private boolean broken;
+
+  private boolean repaired;
   private long pausedUntil;
   private long stalledUntil;
   private int downFor = RESTART_AFTER;
 
   /// The highest commit index that is known to be on its disk.
   private long durableCommit;
+
+  private record LogByte(String file, int offset, byte value) {}
 
   SimulatedMachine(MemberId id, List<MemberRecord> founders, Simulation simulation) {
     this.id = id;
@@ -136,11 +142,29 @@ final class SimulatedMachine {
   /// A member may detect a corrupted log at once, later or never, but must stop when it does. A log
   /// that was not corrupted must never be reported as damaged.
   private void onDamagedLog(DamagedLogException damaged) {
-    if (!altered) {
+    if (altered == null) {
       throw damaged;
     }
     simulation.timeline.add(id, "does not start:", damaged);
     broken = true;
+    if (simulation.bug == PlantedBug.DISCARDS_STATE_WITH_DAMAGED_LOG) {
+      store = new MemoryStore();
+    }
+  }
+
+  /// Flips the bit back, and starts the member that had stopped for it.
+  void repairLog() {
+    LogByte original = Objects.requireNonNull(altered);
+    simulation.timeline.add(id, "has its log repaired", "");
+    disk.corrupt(original.file(), original.offset(), new byte[] {original.value()});
+    altered = null;
+    broken = false;
+    repaired = true;
+    start();
+  }
+
+  boolean wasRepaired() {
+    return repaired;
   }
 
   boolean isBroken() {
@@ -274,7 +298,7 @@ final class SimulatedMachine {
           if (content.length > 0) {
             int offset = where % content.length;
             simulation.timeline.add(id, "has a flipped bit in", file, offset);
-            altered = true;
+            altered = new LogByte(file, offset, content[offset]);
             disk.corrupt(file, offset, new byte[] {(byte) (content[offset] ^ 1 << where % 8)});
           }
         });

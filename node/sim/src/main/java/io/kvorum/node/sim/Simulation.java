@@ -58,6 +58,8 @@ public final class Simulation {
   /// @param undecided histories that took too long to check
   /// @param renewals acknowledged lease renewals
   /// @param expiries leases that ended because nobody renewed them
+  /// @param repaired whether a damaged log cost the quorum, so that only its repair brought
+  ///   progress
   public record Summary(
       int acknowledged,
       int operations,
@@ -67,7 +69,8 @@ public final class Simulation {
       int undecided,
       long ticks,
       int renewals,
-      int expiries) {}
+      int expiries,
+      boolean repaired) {}
 
   Simulation(SimulationPlan plan, PlantedBug bug) {
     this.plan = plan;
@@ -97,8 +100,7 @@ public final class Simulation {
   static Summary run(SimulationPlan plan, PlantedBug bug) {
     var simulation = new Simulation(plan, bug);
     int undecided = simulation.explain(simulation::carryOut);
-    return simulation.oracle.summary(
-        simulation.clients.ended(), undecided, simulation.schedule.now() / TICK, simulation.leases);
+    return simulation.oracle.summary(simulation, undecided);
   }
 
   /// Runs a scenario and checks the clients' histories. Returns how many were undecided.

@@ -15,6 +15,12 @@ final class Soak {
   /// A soak stops after this many violations. More would only repeat a frequent bug.
   private static final int MAX_VIOLATIONS = 5;
 
+  /// A repaired log excuses a cluster that stood still, so few runs may need one.
+  private static final double MAX_REPAIRED_SHARE = 0.05;
+
+  /// A share of fewer seeds is chance.
+  private static final int MIN_SEEDS_FOR_SHARE = 200;
+
   private static final double TICKS_PER_SECOND = 10;
   private static final double NANOS_PER_SECOND = 1e9;
 
@@ -27,6 +33,7 @@ final class Soak {
   private long ticks;
   private long operations;
   private long undecided;
+  private long repaired;
   private double lastReportAt;
 
   /// The limits of a soak.
@@ -60,7 +67,18 @@ final class Soak {
     for (long seed : failed) {
       out.printf("seed %d fails; ./kvorum sim --seed %d replays it%n", seed, seed);
     }
+    if (areTooMany(repaired, done)) {
+      out.printf(
+          "%d of %d seeds made progress only after a log was repaired; at most %.0f %% may%n",
+          repaired, done, 100 * MAX_REPAIRED_SHARE);
+      return false;
+    }
     return failed.isEmpty();
+  }
+
+  /// Whether too large a share of the seeds needed a repaired log.
+  static boolean areTooMany(long repaired, long seeds) {
+    return repaired > MAX_REPAIRED_SHARE * Math.max(seeds, MIN_SEEDS_FOR_SHARE);
   }
 
   private void runOne(long seed) {
@@ -69,6 +87,7 @@ final class Soak {
       ticks += seen.ticks();
       operations += seen.operations();
       undecided += seen.undecided();
+      repaired += seen.repaired() ? 1 : 0;
     } catch (PropertyViolation violated) {
       failed.add(seed);
       out.printf("seed %d: %s%n", seed, violated.getMessage());
@@ -83,13 +102,14 @@ final class Soak {
     double seconds = Math.max(elapsedSeconds(), 1e-3);
     return String.format(
         Locale.ROOT,
-        "%d seeds in %.0f s (%.1f a second), %.0f simulated seconds a second, %d operations checked, %d histories undecided, %d violations",
+        "%d seeds in %.0f s (%.1f a second), %.0f simulated seconds a second, %d operations checked, %d histories undecided, %d logs repaired, %d violations",
         done,
         seconds,
         done / seconds,
         ticks / TICKS_PER_SECOND / seconds,
         operations,
         undecided,
+        repaired,
         failed.size());
   }
 }

@@ -11,7 +11,9 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.ToIntFunction;
 import org.junit.jupiter.api.Test;
 
 /// Many runs, each from its seed; `-Dseeds=N` runs more.
@@ -82,12 +84,12 @@ class SimulationTest {
   }
 
   /// One of two voters removed itself and lost its log before the other had heard of the commit.
-  /// Progress was demanded, though the other had no quorum by all that it could know.
+  /// The other has no quorum by all that it can know.
   @Test
-  void removalThatOnlyALostLogKnew_demandsNoProgress() {
-    Simulation.run(940_239_287_155L, PlantedBug.NONE);
+  void removalThatOnlyALostLogKnew_needsThatLogRepaired() {
+    assertThat(Simulation.run(940_239_287_155L, PlantedBug.NONE).repaired()).isTrue();
     // The other had known of the commit, but crashed before that was on its disk.
-    Simulation.run(940_239_385_072L, PlantedBug.NONE);
+    assertThat(Simulation.run(940_239_385_072L, PlantedBug.NONE).repaired()).isTrue();
   }
 
   /// A new leader ended leases by what it had applied when it was elected, not by what its
@@ -101,7 +103,35 @@ class SimulationTest {
 
   @Test
   void cluster_isSafeUnderFaultsAndLiveAfterThem() {
-    Seeds.forEachSeed(DEFAULT_SEEDS, (seed, _) -> Simulation.run(seed, PlantedBug.NONE));
+    var runs = new ArrayList<Simulation.Summary>();
+    Seeds.forEachSeed(DEFAULT_SEEDS, (seed, _) -> runs.add(Simulation.run(seed, PlantedBug.NONE)));
+    if (runs.size() < DEFAULT_SEEDS) {
+      return;
+    }
+    long repaired = runs.stream().filter(Simulation.Summary::repaired).count();
+    System.out.printf("simulation: %d of %d seeds needed a repaired log%n", repaired, runs.size());
+    assertThat(repaired)
+        .as("seeds that needed a repaired log")
+        .isLessThanOrEqualTo(runs.size() / 20);
+    // A simulation in which nothing happens finds nothing.
+    assertThat(mean(runs, Simulation.Summary::terms)).isGreaterThan(2);
+    assertThat(mean(runs, Simulation.Summary::acknowledged)).isGreaterThan(20);
+    assertThat(mean(runs, Simulation.Summary::operations)).isGreaterThan(40);
+    assertThat(mean(runs, Simulation.Summary::delivered)).isGreaterThan(20);
+    assertThat(mean(runs, Simulation.Summary::undecided)).isLessThan(0.1);
+    assertThat(mean(runs, Simulation.Summary::renewals)).isGreaterThan(2);
+    assertThat(mean(runs, Simulation.Summary::expiries)).isGreaterThan(0.6);
+  }
+
+  private static double mean(List<Simulation.Summary> runs, ToIntFunction<Simulation.Summary> of) {
+    return runs.stream().mapToInt(of).average().orElseThrow();
+  }
+
+  @Test
+  void soak_failsIfManySeedsNeedARepairedLog() {
+    assertThat(Soak.areTooMany(1, 1)).isFalse();
+    assertThat(Soak.areTooMany(50, 1_000)).isFalse();
+    assertThat(Soak.areTooMany(51, 1_000)).isTrue();
   }
 
   @Test
@@ -134,35 +164,6 @@ class SimulationTest {
     assertThat(soak.run(1, new Soak.Limits(1, 1))).isFalse();
     assertThat(told.toString(StandardCharsets.UTF_8))
         .contains("seed 1 fails; ./kvorum sim --seed 1 replays it");
-  }
-
-  /// A simulation in which nothing happens finds nothing.
-  @Test
-  void runs_seeElectionsWritesReadsAndEvents() {
-    long terms = 0;
-    long acknowledged = 0;
-    long operations = 0;
-    long delivered = 0;
-    int undecided = 0;
-    int renewals = 0;
-    int expiries = 0;
-    for (int seed = 1; seed <= 50; seed++) {
-      Simulation.Summary seen = Simulation.run(seed, PlantedBug.NONE);
-      terms += seen.terms();
-      acknowledged += seen.acknowledged();
-      operations += seen.operations();
-      delivered += seen.delivered();
-      undecided += seen.undecided();
-      renewals += seen.renewals();
-      expiries += seen.expiries();
-    }
-    assertThat(terms).isGreaterThan(100);
-    assertThat(acknowledged).isGreaterThan(1_000);
-    assertThat(operations).isGreaterThan(2_000);
-    assertThat(delivered).isGreaterThan(1_000);
-    assertThat(undecided).isLessThan(5);
-    assertThat(renewals).isGreaterThan(100);
-    assertThat(expiries).isGreaterThan(30);
   }
 
   /// The same seed is the same run: else it could not be replayed.
