@@ -3,18 +3,17 @@ package io.kvorum.suite.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
-import io.grpc.StatusRuntimeException;
 import io.kvorum.suite.docs.KnownDifferences;
 import io.kvorum.suite.members.MemberCluster;
 import io.kvorum.suite.members.Product;
 import io.kvorum.testkit.ProjectRoot;
 import io.kvorum.testkit.Seeds;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -29,7 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Runs the same operation sequences on Kvorum and etcd, and compares each response field by field.
 /// docs/use/compatibility.md lists the intended differences. Any other difference fails the test,
-/// which prints the shortest sequence that reproduces it.
+/// which prints the shortest sequence that reproduces it. So do too many excused steps.
 ///
 /// `./kvorum conformance 5000` searches longer. Sequences that once failed are kept in
 /// `conformance/*.txt`.
@@ -39,7 +38,6 @@ final class ConformanceIT {
 
   private static final int SEEDS = 40;
   private static final int PROXIED_SEEDS = 4;
-  private static final int MAX_TIMEOUTS = 10;
   private static final Path KEPT =
       ProjectRoot.find().resolve("e2e/suite/src/test/resources/conformance");
 
@@ -63,22 +61,17 @@ final class ConformanceIT {
   @AutoClose private static Contestant kvorum;
   private static KnownDifferences known;
 
-  /// How often a slow machine made etcd give up.
-  private static int timeouts;
-
-  private final Coverage coverage = new Coverage();
-
   /// A member and the connection to it.
   private record Contestant(Product product, MemberCluster member, Server server)
       implements AutoCloseable {
 
-    static Contestant start(Product product) throws IOException {
+    static Contestant start(Product product) {
       return start(product, false);
     }
 
     /// @param proxied whether it is asked through a proxy
-    static Contestant start(Product product, boolean proxied) throws IOException {
-      Path data = Files.createTempDirectory(folder, "member");
+    static Contestant start(Product product, boolean proxied) {
+      Path data = newFolder();
       MemberCluster member =
           proxied
               ? MemberCluster.plain(product, data, 1, true)
@@ -87,22 +80,24 @@ final class ConformanceIT {
       return new Contestant(product, member, new Server(member.endpoints()));
     }
 
-    /// What it answers; nothing when its process dies of it.
-    Optional<Server.Observed> run(List<SequenceStep> steps) {
-      try {
-        return Optional.of(server.run(steps));
-      } catch (StatusRuntimeException e) {
-        if (member.isAlive()) {
-          throw e;
-        }
-        return Optional.empty();
-      }
+    Server.Observed runAndSurvive(List<SequenceStep> steps) {
+      Server.Observed observed = server.run(steps);
+      member.assertNoCrash();
+      return observed;
     }
 
     @Override
     public void close() {
       server.close();
       member.close();
+    }
+  }
+
+  private static Path newFolder() {
+    try {
+      return Files.createTempDirectory(folder, "member");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -122,64 +117,68 @@ final class ConformanceIT {
   @ParameterizedTest
   @MethodSource("keptSequences")
   void sequenceThatOnceFailed(Path file) throws IOException {
-    assertThat(unexplained(SequenceStep.parseAll(Files.readString(file)), kvorum)).isEmpty();
+    SequenceJudge.Verdict verdict = judge(SequenceStep.parseAll(Files.readString(file)), kvorum);
+    assertThat(verdict.unexplained()).isEmpty();
+    assertThat(verdict.unanswered()).as("steps that etcd did not answer").isEmpty();
   }
 
   @Test
   void generatedSequences() throws IOException {
+    var coverage = new Coverage();
+    var counts = new ExcuseCounts();
     Seeds.forEach(
         SEEDS,
         random -> {
-          List<SequenceStep> steps = new Generator(random).sequence();
-          steps.forEach(coverage::add);
-          requireSame(steps, kvorum);
+          SequenceJudge.Verdict verdict = requireSame(new Generator(random).sequence(), kvorum);
+          verdict.agreed().forEach(coverage::add);
+          counts.add(verdict);
         });
-    assertThat(timeouts).as("sequences that say nothing").isLessThan(MAX_TIMEOUTS);
+    System.out.print(counts);
     if (Long.getLong("seed") == null) {
-      Files.writeString(COVERAGE, coverage.toString());
-      assertThat(coverage.missing()).as("options that were never tried").isEqualTo(NEVER_TRIED);
+      Files.writeString(COVERAGE, counts.toString() + coverage);
+      assertThat(counts.excess()).as("%s", counts).isEmpty();
+      assertThat(coverage.missing()).as("options that were never compared").isEqualTo(NEVER_TRIED);
     }
   }
 
   @Test
-  void generatedSequences_throughAProxy() throws IOException {
+  void generatedSequences_throughAProxy() {
+    var counts = new ExcuseCounts();
     try (Contestant proxied = Contestant.start(Product.KVORUM, true)) {
       Seeds.forEach(
-          PROXIED_SEEDS, random -> requireSame(new Generator(random).sequence(), proxied));
+          PROXIED_SEEDS,
+          random -> counts.add(requireSame(new Generator(random).sequence(), proxied)));
+    }
+    System.out.print("through a proxy, " + counts);
+    if (Long.getLong("seed") == null) {
+      assertThat(counts.excess()).as("%s", counts).isEmpty();
     }
   }
 
-  private static void requireSame(List<SequenceStep> steps, Contestant ours) throws IOException {
-    List<Difference> differences = unexplained(steps, ours);
-    if (!differences.isEmpty()) {
-      report(differences, shrunk(steps, ours), ours);
+  private static SequenceJudge.Verdict requireSame(List<SequenceStep> steps, Contestant ours) {
+    SequenceJudge.Verdict verdict = judge(steps, ours);
+    if (!verdict.unexplained().isEmpty()) {
+      report(verdict.unexplained(), shrunk(steps, ours), ours);
     }
+    return verdict;
   }
 
-  /// Of a sequence that kills etcd, the one thing that counts is that Kvorum lives; of one in which
-  /// etcd ran out of time, nothing does.
-  private static List<Difference> unexplained(List<SequenceStep> steps, Contestant contestant)
-      throws IOException {
-    Server.Observed ours =
-        contestant
-            .run(steps)
-            .orElseThrow(() -> new AssertionError(contestant.member().lastWords()));
-    Optional<Server.Observed> theirs = etcd.run(steps);
-    if (theirs.isEmpty()) {
+  private static SequenceJudge.Verdict judge(List<SequenceStep> steps, Contestant ours) {
+    return new SequenceJudge(known, ConformanceIT::runOnEtcd, ours::runAndSurvive).judge(steps);
+  }
+
+  /// Replaces an etcd that stopped answering. If it lives, it may still carry out the last call.
+  private static Server.Observed runOnEtcd(List<SequenceStep> steps) {
+    Server.Observed observed = etcd.server().run(steps);
+    if (observed.isCutShort()) {
       etcd.close();
       etcd = Contestant.start(Product.ETCD);
-      return List.of();
     }
-    if (theirs.orElseThrow().answers().stream().anyMatch(Server.Answer::isTimeout)) {
-      timeouts++;
-      return List.of();
-    }
-    return Difference.unexplained(Difference.between(steps, theirs.orElseThrow(), ours), known);
+    return observed;
   }
 
   /// Leaves out steps as long as a difference remains.
-  private static List<SequenceStep> shrunk(List<SequenceStep> steps, Contestant ours)
-      throws IOException {
+  private static List<SequenceStep> shrunk(List<SequenceStep> steps, Contestant ours) {
     List<SequenceStep> shortest = steps;
     boolean shorter = true;
     while (shorter) {
@@ -187,7 +186,7 @@ final class ConformanceIT {
       for (int i = shortest.size() - 1; i >= 0; i--) {
         var without = new ArrayList<>(shortest);
         without.remove(i);
-        if (!unexplained(without, ours).isEmpty()) {
+        if (!judge(without, ours).unexplained().isEmpty()) {
           shortest = without;
           shorter = true;
         }
@@ -197,10 +196,11 @@ final class ConformanceIT {
   }
 
   /// @param first what the whole sequence showed, which may not show again
-  private static void report(List<Difference> first, List<SequenceStep> shortest, Contestant ours)
-      throws IOException {
+  private static void report(List<Difference> first, List<SequenceStep> shortest, Contestant ours) {
     var text = new StringBuilder();
     shortest.forEach(step -> text.append(step).append('\n'));
-    fail("%s%nfirst seen:%n%s%nshortest sequence:%n%s", unexplained(shortest, ours), first, text);
+    fail(
+        "%s%nfirst seen:%n%s%nshortest sequence:%n%s",
+        judge(shortest, ours).unexplained(), first, text);
   }
 }

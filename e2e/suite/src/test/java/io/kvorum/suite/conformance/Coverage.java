@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Counts the methods, request fields and enum values that the sequences used.
+/// Counts the methods, request fields and enum values of the steps on which both servers agreed.
 final class Coverage {
 
   private final Map<String, Integer> methods = new TreeMap<>();
@@ -66,10 +66,6 @@ final class Coverage {
     }
     missing.removeAll(options.keySet());
     return missing;
-  }
-
-  Set<String> methods() {
-    return methods.keySet();
   }
 
   /// A line for each method and option, with how often it was asked for.

@@ -20,12 +20,10 @@ import io.kvorum.node.proto.etcd.ResponseOp;
 import io.kvorum.node.proto.etcd.TxnRequest;
 import io.kvorum.node.proto.etcd.TxnResponse;
 import io.kvorum.node.proto.mvcc.KeyValue;
-import io.kvorum.suite.docs.KnownDifferences;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /// A step to which the two servers responded differently.
 ///
@@ -36,60 +34,26 @@ record Difference(SequenceStep step, String etcd, String kvorum) {
 
   private static final long TTL_SLACK = 5;
 
-  /// A gRPC code before its text.
-  private static final Pattern REFUSAL = Pattern.compile("[A-Z_]+: ");
-
-  /// All differences of a run.
-  static List<Difference> between(
-      List<SequenceStep> steps, Server.Observed etcd, Server.Observed kvorum) {
-    var differences = new ArrayList<Difference>();
-    int watches = 0;
-    for (int i = 0; i < steps.size(); i++) {
-      SequenceStep step = steps.get(i);
-      compare(step, text(step, etcd.answers().get(i)), text(step, kvorum.answers().get(i)))
-          .ifPresent(differences::add);
-      if (step instanceof SequenceStep.Watch) {
-        compare(step, events(etcd, watches), events(kvorum, watches)).ifPresent(differences::add);
-        watches++;
-      }
-    }
-    return differences;
+  static Optional<Difference> ofAnswers(
+      SequenceStep step, Server.Answer etcd, Server.Answer kvorum) {
+    return compare(step, text(step, etcd), text(step, kvorum));
   }
 
-  /// The differences that no known row explains. If a row explains that one server refused what the
-  /// other did, their contents differ from then on, so only the earlier answers count.
-  static List<Difference> unexplained(List<Difference> differences, KnownDifferences known) {
-    var unexplained = new ArrayList<Difference>();
-    for (Difference difference : differences) {
-      if (known.rows().stream().noneMatch(difference::isExplainedBy)) {
-        unexplained.add(difference);
-      } else if (difference.parts()) {
-        unexplained.removeIf(earlier -> earlier.step() instanceof SequenceStep.Watch);
-        return unexplained;
-      }
-    }
-    return unexplained;
-  }
-
-  private boolean isExplainedBy(KnownDifferences.Row row) {
-    return row.explains(step.toString(), etcd, kvorum);
-  }
-
-  /// Whether one did what the other refused.
-  boolean parts() {
-    return refused(etcd) != refused(kvorum);
-  }
-
-  private static boolean refused(String answer) {
-    return REFUSAL.matcher(answer).lookingAt();
+  static Optional<Difference> ofEvents(SequenceStep watch, List<String> etcd, List<String> kvorum) {
+    return compare(watch, String.join("\n", etcd), String.join("\n", kvorum));
   }
 
   private static Optional<Difference> compare(SequenceStep step, String etcd, String kvorum) {
     return etcd.equals(kvorum) ? Optional.empty() : Optional.of(new Difference(step, etcd, kvorum));
   }
 
-  private static String events(Server.Observed record, int watch) {
-    return String.join("\n", record.watches().get(watch).lines());
+  /// Whether Kvorum's events before its last line are etcd's first ones, as far as etcd sent any
+  /// before it cancelled the watch itself.
+  boolean eventsAgreeUntilCancelled() {
+    String ours = kvorum.substring(0, kvorum.lastIndexOf('\n') + 1);
+    String theirs = etcd.substring(0, etcd.lastIndexOf('\n') + 1);
+    return (etcd + "\n").startsWith(ours)
+        || (etcd.contains("canceled: true") && ours.startsWith(theirs));
   }
 
   /// The answer without what may differ: ids, the term, orders that nobody promised, seconds that

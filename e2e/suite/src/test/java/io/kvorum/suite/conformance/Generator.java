@@ -38,6 +38,9 @@ import java.util.random.RandomGenerator;
 /// and include some invalid requests.
 final class Generator {
 
+  /// How many neighbouring ports the peer URLs of a sequence have.
+  static final int PEER_PORTS = 3;
+
   private static final int MAX_STEPS = 24;
   private static final int MAX_WATCHES = 4;
   private static final int LEASES = 3;
@@ -74,7 +77,7 @@ final class Generator {
 
   Generator(RandomGenerator random) {
     this.random = random;
-    this.ports = 1 + 3 * random.nextInt(20_000);
+    this.ports = 1 + PEER_PORTS * random.nextInt(20_000);
     this.users = new UserGenerator(random, this::key, this::rangeEnd);
   }
 
@@ -163,7 +166,7 @@ final class Generator {
   /// One of three where nobody listens. They are the sequence's own: who is added anew within a
   /// second of his removal gets the same id from etcd, and is refused.
   private String peerUrl() {
-    return oneIn(6) ? "nowhere" : "http://127.0.0.1:" + (ports + random.nextInt(3));
+    return oneIn(6) ? "nowhere" : "http://127.0.0.1:" + (ports + random.nextInt(PEER_PORTS));
   }
 
   private SequenceStep.Call maintenance() {

@@ -20,6 +20,8 @@ import java.util.Map;
 /// the start of the sequence.
 sealed interface SequenceStep {
 
+  String user();
+
   Message request();
 
   /// A unary call.

@@ -39,6 +39,7 @@ import io.kvorum.node.proto.etcd.MemberRemoveRequest;
 import io.kvorum.node.proto.etcd.MemberUpdateRequest;
 import io.kvorum.node.proto.etcd.PutRequest;
 import io.kvorum.node.proto.etcd.RangeRequest;
+import io.kvorum.node.proto.etcd.WatchResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,8 +77,15 @@ final class Server implements AutoCloseable {
   /// @param error code and text
   record Answer(@Nullable Message response, String error) {
 
-    boolean isTimeout() {
-      return error.endsWith("request timed out") || error.startsWith("DEADLINE_EXCEEDED");
+    /// Whether the server has died or run out of time.
+    boolean isMissing() {
+      return error.endsWith("request timed out")
+          || error.startsWith("DEADLINE_EXCEEDED")
+          || (error.startsWith("UNAVAILABLE") && !error.contains("etcdserver: "));
+    }
+
+    boolean isRefusal() {
+      return response == null || (response instanceof WatchResponse watch && watch.getCanceled());
     }
 
     @Override
@@ -86,33 +94,55 @@ final class Server implements AutoCloseable {
     }
   }
 
-  /// Answers of the calls and events of the watches, in the order of their steps.
-  record Observed(List<Answer> answers, List<WatchLog> watches) {}
+  /// Answers of the calls and events of the watches, in the order of their steps. A run ends with
+  /// the first missing answer, and then has no events.
+  record Observed(List<Answer> answers, List<List<String>> events) {
+
+    boolean isCutShort() {
+      return answers.stream().anyMatch(Answer::isMissing);
+    }
+  }
 
   /// Runs a sequence on an empty store.
   Observed run(List<SequenceStep> steps) {
-    long base = empty();
-    added.clear();
     var answers = new ArrayList<Answer>();
     var watches = new ArrayList<WatchLog>();
     try {
-      for (SequenceStep step : steps) {
-        switch (step) {
-          case SequenceStep.Call call -> answers.add(call(call, base));
-          case SequenceStep.Watch watch -> {
-            watches.add(new WatchLog(asOrNobody(watch.user()), watch.request(), base));
-            answers.add(watches.getLast().created());
-          }
-        }
+      return run(steps, answers, watches);
+    } catch (StatusRuntimeException e) {
+      var failure = new Answer(null, text(e.getStatus()));
+      if (!failure.isMissing()) {
+        throw e;
       }
-      openToAll();
-      for (WatchLog watch : watches) {
-        watch.awaitAllUpTo(sentinel(watch, base));
-      }
+      // Before the first step or after the last, the nearest step takes the blame.
+      var kept = new ArrayList<>(answers.subList(0, Math.max(0, answers.size() - 1)));
+      kept.add(failure);
+      return new Observed(kept, List.of());
     } finally {
       watches.forEach(WatchLog::close);
     }
-    return new Observed(answers, watches);
+  }
+
+  private Observed run(List<SequenceStep> steps, List<Answer> answers, List<WatchLog> watches) {
+    long base = empty();
+    added.clear();
+    for (SequenceStep step : steps) {
+      switch (step) {
+        case SequenceStep.Call call -> answers.add(call(call, base));
+        case SequenceStep.Watch watch -> {
+          watches.add(new WatchLog(asOrNobody(watch.user()), watch.request(), base));
+          answers.add(watches.getLast().created());
+        }
+      }
+      if (answers.getLast().isMissing()) {
+        return new Observed(answers, List.of());
+      }
+    }
+    openToAll();
+    for (WatchLog watch : watches) {
+      watch.awaitAllUpTo(sentinel(watch, base));
+    }
+    return new Observed(answers, watches.stream().map(WatchLog::lines).toList());
   }
 
   private Answer call(SequenceStep.Call call, long base) {
