@@ -3,7 +3,6 @@ package io.kvorum.bench;
 import io.kvorum.bench.cli.CompareCommand;
 import io.kvorum.bench.cli.KubernetesCommand;
 import io.kvorum.bench.cli.LoadCommands;
-import io.kvorum.bench.cli.MicroCommand;
 import io.kvorum.bench.load.LibraryLogging;
 import java.util.Objects;
 import picocli.CommandLine;
@@ -28,8 +27,7 @@ import picocli.CommandLine.ParameterException;
       LoadCommands.KeepAlive.class,
       LoadCommands.Lock.class,
       CompareCommand.class,
-      KubernetesCommand.class,
-      MicroCommand.class
+      KubernetesCommand.class
     })
 public final class Main {
 

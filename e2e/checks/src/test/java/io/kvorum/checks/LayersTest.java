@@ -63,11 +63,10 @@ final class LayersTest {
   }
 
   @Test
-  void fakes_areUsedOnlyBySimulatorAndBenchmarks() {
+  void fakes_areUsedOnlyByTheSimulator() {
     noClasses()
         .that()
-        .resideOutsideOfPackages(
-            "io.kvorum.node.core.fakes..", "io.kvorum.node.sim..", "io.kvorum.bench..")
+        .resideOutsideOfPackages("io.kvorum.node.core.fakes..", "io.kvorum.node.sim..")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("io.kvorum.node.core.fakes..")

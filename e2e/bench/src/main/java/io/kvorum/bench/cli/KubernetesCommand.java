@@ -3,6 +3,7 @@ package io.kvorum.bench.cli;
 import io.kvorum.bench.kubernetes.KubernetesRun;
 import io.kvorum.bench.kubernetes.KubernetesTable;
 import io.kvorum.bench.load.LoadEndpoint;
+import io.kvorum.bench.load.LoadPlan;
 import io.kvorum.bench.load.SecurityOptions;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -62,10 +63,7 @@ public final class KubernetesCommand implements Callable<Integer> {
   public Integer call() {
     var run =
         new KubernetesRun(
-            nodes,
-            find,
-            CompareCommand.duration(warmUpSeconds),
-            CompareCommand.duration(durationSeconds));
+            nodes, find, LoadPlan.seconds(warmUpSeconds), LoadPlan.seconds(durationSeconds));
     KubernetesTable table =
         endpoints.isEmpty()
             ? run.onSystems(systems.parse(), systems.dataFolder())

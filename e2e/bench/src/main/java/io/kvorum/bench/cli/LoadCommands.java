@@ -96,7 +96,7 @@ public final class LoadCommands {
 
     @Override
     public Integer call() {
-      LoadOptions.checkPositive("--ops", List.of(operations));
+      LoadOptions.checkPositive("--ops", operations);
       LoadKeys keys = load.keys();
       return switch (kind) {
         case PUT -> load.run(RequestTemplate.putTxn(keys, operations, valueSize));

@@ -81,7 +81,7 @@ final class LoadOptions {
   }
 
   LoadPlan plan() {
-    Duration duration = Duration.ofNanos((long) (durationSeconds * 1e9));
+    Duration duration = LoadPlan.seconds(durationSeconds);
     long most = total != null ? total : duration.isZero() ? DEFAULT_TOTAL : 0;
     return new LoadPlan(clients, most, duration, rate);
   }
@@ -116,18 +116,15 @@ final class LoadOptions {
 
   /// Opens `--conns` connections to the members.
   Connections connect(List<String> members) {
-    checkPositive("--conns", List.of(connections));
+    checkPositive("--conns", connections);
     return new Connections(
             members.stream().map(LoadEndpoint::parse).toList(), connections, security)
         .open();
   }
 
-  static void checkPositive(String option, List<Integer> values) {
-    for (int value : values) {
-      if (value < 1) {
-        throw new IllegalArgumentException(
-            "%s is %d; it must be 1 or more".formatted(option, value));
-      }
+  static void checkPositive(String option, int value) {
+    if (value < 1) {
+      throw new IllegalArgumentException("%s is %d; it must be 1 or more".formatted(option, value));
     }
   }
 

@@ -3,8 +3,8 @@ package io.kvorum.bench.cluster;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.bench.load.Connections;
 import io.kvorum.bench.load.LoadEndpoint;
 import io.kvorum.bench.load.SecurityOptions;
@@ -19,15 +19,23 @@ import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalDouble;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -35,106 +43,104 @@ import java.util.stream.Stream;
 /// A new cluster on this machine. Closing it, or exiting, kills its processes and deletes its data.
 public final class BenchCluster implements AutoCloseable {
 
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-  private static final long CATCH_UP_NANOS = TimeUnit.MINUTES.toNanos(5);
-  private static final long SNAPSHOT_SECONDS = 300;
+  /// Enough for ten minutes of a Kubernetes' history at 130,000 nodes.
+  private static final long QUOTA_BYTES = 32L << 30;
 
-  /// About ten seconds of polls, for the first election.
-  private static final int ELECTION_POLLS = 500;
+  private static final Duration POLL_PAUSE = Duration.ofMillis(5);
+  private static final Duration POLL_TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration SHORT_CALL = Duration.ofSeconds(2);
+  private static final Duration LONG_CALL = Duration.ofMinutes(1);
+  private static final ByteString KEY = ByteString.copyFromUtf8("ready");
 
-  /// Members count as idle when they stay below this share of a CPU. Three members that only
-  /// exchange heartbeats use a few percent.
+  /// Members count as idle when they stay below this share of a CPU for half a second. Three
+  /// members that only exchange heartbeats use a few percent.
   private static final double REST_CPU_SHARE = 0.15;
 
-  private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final long MAX_REST_NANOS = TimeUnit.SECONDS.toNanos(20);
+  private static final int MAX_REST_POLLS = 40;
 
-  private final SystemUnderTest contender;
-  private final long quotaBytes;
+  /// Ports are below Linux's ephemeral range, where an outgoing connection could take them first.
+  private static final int FIRST_PORT = 10_000;
+
+  private static final int PORTS = 20_000;
+  private static final AtomicInteger nextPort =
+      new AtomicInteger(ThreadLocalRandom.current().nextInt(PORTS));
+
+  private final SystemUnderTest system;
   private final Path folder;
-  private final Optional<BlockDevice> device;
   private final Optional<BenchCertificates> certificates;
   private final SecurityOptions security;
-  private final MemberPolling polling;
   private final List<String> peers = new ArrayList<>();
+  private final List<LoadEndpoint> endpoints = new ArrayList<>();
   private final List<ServerProcess> members = new ArrayList<>();
   private final Thread hook = new Thread(this::remove, "remove-cluster");
   private final double secondsToFirstWrite;
   private boolean removed;
 
   /// Starts the members and waits until each of them accepts writes.
-  public BenchCluster(SystemUnderTest contender, int size, Path base, long quotaBytes) {
-    this.contender = contender;
-    this.quotaBytes = quotaBytes;
+  public BenchCluster(SystemUnderTest system, int size, Path base) {
+    this.system = system;
     try {
-      folder = Files.createTempDirectory(Files.createDirectories(base), contender.name() + "-");
+      folder = Files.createTempDirectory(Files.createDirectories(base), system.name() + "-");
     } catch (IOException e) {
       throw new UncheckedIOException("cannot create a directory in " + base, e);
     }
-    device = BlockDevice.of(folder);
     Runtime.getRuntime().addShutdownHook(hook);
     try {
-      certificates =
-          contender.tls() ? Optional.of(new BenchCertificates(folder)) : Optional.empty();
+      certificates = system.tls() ? Optional.of(new BenchCertificates(folder)) : Optional.empty();
       security = certificates.map(BenchCertificates::client).orElseGet(SecurityOptions::new);
-      polling = new MemberPolling(security);
-      IntStream.range(0, size).forEach(_ -> peers.add(newPeer()));
+      IntStream.range(0, size).forEach(_ -> peers.add(system.peerUrl(freePort())));
       long begun = System.nanoTime();
-      IntStream.range(0, size).forEach(i -> launch(i, "new"));
-      members.forEach(member -> polling.await(member, BenchCluster::put));
-      secondsToFirstWrite = (System.nanoTime() - begun) / 1e9;
+      IntStream.range(0, size).forEach(_ -> launch("new"));
+      IntStream.range(0, size).forEach(i -> await(i, "a put", BenchCluster::put));
+      secondsToFirstWrite = secondsSince(begun);
     } catch (RuntimeException e) {
       close();
       throw e;
     }
   }
 
-  private String newPeer() {
-    return contender.peerScheme() + "://127.0.0.1:" + ServerProcess.freePort();
+  private static int freePort() {
+    for (int attempt = 0; attempt < PORTS; attempt++) {
+      int port = FIRST_PORT + Math.floorMod(nextPort.getAndIncrement(), PORTS);
+      try (var _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+        return port;
+      } catch (IOException _) {
+        // The port is in use.
+      }
+    }
+    throw new IllegalStateException("no free port from %d on".formatted(FIRST_PORT));
   }
 
-  private void launch(int number, String state) {
-    var endpoint = new LoadEndpoint("127.0.0.1", ServerProcess.freePort());
+  private synchronized void launch(String state) {
+    checkNotRemoved();
+    int number = members.size();
+    var endpoint = new LoadEndpoint("127.0.0.1", freePort());
     String cluster =
         IntStream.range(0, peers.size())
             .mapToObj(i -> "m" + i + "=" + peers.get(i))
             .collect(Collectors.joining(","));
-    var command = new ArrayList<>(contender.command());
+    var command = new ArrayList<>(system.command());
     command.addAll(
         List.of(
             "--name=m" + number,
             "--data-dir=" + folder.resolve("m" + number),
-            "--listen-client-urls=" + url(endpoint),
-            "--advertise-client-urls=" + url(endpoint),
+            "--listen-client-urls=" + system.clientUrl(endpoint),
+            "--advertise-client-urls=" + system.clientUrl(endpoint),
             "--listen-peer-urls=" + peers.get(number),
             "--initial-advertise-peer-urls=" + peers.get(number),
             "--initial-cluster=" + cluster,
             "--initial-cluster-state=" + state,
-            "--initial-cluster-token=bench",
-            "--quota-backend-bytes=" + quotaBytes));
+            "--quota-backend-bytes=" + QUOTA_BYTES));
     certificates.ifPresent(files -> command.addAll(files.memberFlags()));
-    synchronized (this) {
-      if (!removed) {
-        members.add(
-            new ServerProcess(command, endpoint, folder, folder.resolve("m" + number + ".out")));
-      }
+    members.add(new ServerProcess(command, folder.resolve("m" + number + ".out")));
+    endpoints.add(endpoint);
+  }
+
+  /// The shutdown hook must not miss a process.
+  private void checkNotRemoved() {
+    if (removed) {
+      throw new IllegalStateException("the cluster was removed");
     }
-  }
-
-  private String url(LoadEndpoint endpoint) {
-    return contender.clientScheme() + "://" + endpoint;
-  }
-
-  private static Object put(Channel channel) {
-    return KVGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(2, TimeUnit.SECONDS)
-        .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("ready")).build());
-  }
-
-  private static Object linearizableRead(Channel channel) {
-    return KVGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(20, TimeUnit.SECONDS)
-        .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("ready")).build());
   }
 
   /// The time from starting the processes until every member had accepted a put.
@@ -146,153 +152,138 @@ public final class BenchCluster implements AutoCloseable {
     return members.get(number);
   }
 
-  /// Restarts a stopped member.
-  ///
-  /// @return the seconds until it has answered a linearizable read
+  /// Restarts a stopped member. Returns the seconds until it has answered a linearizable read.
   public double restart(int number) {
     long begun = System.nanoTime();
-    ServerProcess member = members.get(number);
     synchronized (this) {
-      if (!removed) {
-        member.start();
-      }
+      checkNotRemoved();
+      members.get(number).start();
     }
-    var _ = polling.await(member, BenchCluster::linearizableRead);
-    return (System.nanoTime() - begun) / 1e9;
+    var read = RangeRequest.newBuilder().setKey(KEY).build();
+    await(number, "a read", channel -> kv(channel, LONG_CALL).range(read).hasHeader());
+    return secondsSince(begun);
   }
 
-  /// Saves a snapshot of the first member with `etcdctl`.
-  ///
-  /// @return the seconds that it took
+  /// Saves a snapshot of the first member with `etcdctl`. Returns the seconds that it took.
   public double saveSnapshot() {
-    Path file = folder.resolve("snapshot.db");
-    var command = new ArrayList<>(List.of("etcdctl", "snapshot", "save", file.toString()));
-    command.add("--endpoints=" + url(members.getFirst().endpoint()));
+    var command = new ArrayList<>(List.of("etcdctl", "snapshot", "save", folder + "/snapshot.db"));
+    command.add("--endpoints=" + system.clientUrl(endpoints.getFirst()));
     certificates.ifPresent(files -> command.addAll(files.etcdctlFlags()));
-    var builder =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(folder.resolve("snapshot.out").toFile());
-    builder.environment().put("ETCDCTL_API", "3");
     long begun = System.nanoTime();
-    try {
-      Process process = builder.start();
-      if (!process.waitFor(SNAPSHOT_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
-        process.destroyForcibly();
-        throw new IllegalStateException(
-            "etcdctl snapshot save failed: " + Files.readString(folder.resolve("snapshot.out")));
-      }
-      double seconds = (System.nanoTime() - begun) / 1e9;
-      Files.delete(file);
-      return seconds;
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot run etcdctl", e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while saving a snapshot", e);
+    var etcdctl = new ServerProcess(command, folder.resolve("snapshot.out"));
+    if (etcdctl.awaitExit() != 0) {
+      throw etcdctl.failure("etcdctl snapshot save failed");
     }
+    return secondsSince(begun);
   }
 
-  /// Adds a member and starts it. A client writes meanwhile: in an idle cluster, a member of etcd
-  /// 3.6 that joins by a snapshot never begins to serve.
-  ///
-  /// @return the seconds until it has applied everything the leader had when it was added
+  /// Adds a member and starts it. Returns the seconds until it has applied everything that the
+  /// leader had. A client writes meanwhile: in an idle cluster, a member of etcd 3.6 that joins by
+  /// a snapshot never begins to serve.
   public double addMember() {
-    LoadEndpoint leader = leader();
-    int number = members.size();
-    String peer = newPeer();
-    long wanted = status(leader).getRaftAppliedIndex();
-    long begun = askToAdd(leader, peer);
-    peers.add(peer);
-    launch(number, "existing");
-    ServerProcess added = members.get(number);
-    try (var _ = new Trickle(polling.open(leader), BenchCluster::put)) {
-      while (polling.await(added, BenchCluster::askStatus).getRaftAppliedIndex() < wanted) {
-        if (System.nanoTime() - begun > CATCH_UP_NANOS) {
-          throw new IllegalStateException("the added member did not catch up in time");
-        }
-        LockSupport.parkNanos(POLL_NANOS);
-      }
+    int leader = indexOfLeader();
+    long wanted = call(leader, BenchCluster::status).getRaftAppliedIndex();
+    peers.add(system.peerUrl(freePort()));
+    var request = MemberAddRequest.newBuilder().addPeerURLs(peers.getLast()).build();
+    // A cluster refuses new members until its own have been connected for a few seconds.
+    long begun =
+        await(
+            leader,
+            "a new member",
+            channel ->
+                ClusterGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(LONG_CALL)
+                    .memberAdd(request)
+                    .hasMember());
+    launch("existing");
+    int added = members.size() - 1;
+    try (var writer = Executors.newSingleThreadScheduledExecutor();
+        Connections connections = connectToLeader(1)) {
+      var _ =
+          writer.scheduleWithFixedDelay(
+              () -> put(connections.channel(0)), 0, 100, TimeUnit.MILLISECONDS);
+      await(added, "catching up", channel -> status(channel).getRaftAppliedIndex() >= wanted);
     }
-    double seconds = (System.nanoTime() - begun) / 1e9;
-    if (count(added.endpoint()) != count(leader)) {
+    double seconds = secondsSince(begun);
+    if (!call(added, BenchCluster::countKeys).equals(call(leader, BenchCluster::countKeys))) {
       throw new IllegalStateException("the added member's key count differs from the leader's");
     }
     return seconds;
   }
 
-  /// Retries, because a cluster rejects membership changes until its members have been connected
-  /// for a few seconds.
-  ///
-  /// @return when the successful request was sent
-  private long askToAdd(LoadEndpoint leader, String peer) {
-    for (int attempt = 1; ; attempt++) {
-      long asked = System.nanoTime();
-      try {
-        var _ =
-            polling.once(
-                leader,
-                channel ->
-                    ClusterGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(20, TimeUnit.SECONDS)
-                        .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(peer).build()));
-        return asked;
-      } catch (StatusRuntimeException e) {
-        if (e.getStatus().getCode() != Status.Code.UNAVAILABLE || attempt == ELECTION_POLLS) {
-          throw new IllegalStateException("cannot add a member: " + e.getStatus(), e);
-        }
-        LockSupport.parkNanos(POLL_NANOS);
-      }
-    }
-  }
-
-  /// Compacts the history up to a revision, unless that is 0.
-  ///
-  /// @return the current revision
+  /// Compacts the history up to a revision, unless that is 0. Returns the current revision.
   public long compact(long revision) {
-    LoadEndpoint leader = leader();
+    int leader = indexOfLeader();
     if (revision > 0) {
       var request = CompactionRequest.newBuilder().setRevision(revision).build();
-      var _ =
-          polling.once(
-              leader,
-              channel ->
-                  KVGrpc.newBlockingStub(channel)
-                      .withDeadlineAfter(1, TimeUnit.MINUTES)
-                      .compact(request));
+      var _ = call(leader, channel -> kv(channel, LONG_CALL).compact(request));
     }
-    return status(leader).getHeader().getRevision();
+    return call(leader, BenchCluster::status).getHeader().getRevision();
   }
 
-  private long count(LoadEndpoint endpoint) {
-    return polling.once(
-        endpoint,
-        channel ->
-            KVGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(20, TimeUnit.SECONDS)
-                .range(
-                    RangeRequest.newBuilder()
-                        .setKey(ByteString.copyFrom(new byte[1]))
-                        .setRangeEnd(ByteString.copyFrom(new byte[1]))
-                        .setCountOnly(true)
-                        .setSerializable(true)
-                        .build())
-                .getCount());
+  /// The number of keys that the member has.
+  public static long countKeys(Channel channel) {
+    ByteString all = ByteString.copyFrom(new byte[1]);
+    return kv(channel, LONG_CALL)
+        .range(RangeRequest.newBuilder().setKey(all).setRangeEnd(all).setCountOnly(true).build())
+        .getCount();
   }
 
-  private StatusResponse status(LoadEndpoint endpoint) {
-    return polling.once(endpoint, BenchCluster::askStatus);
+  private static boolean put(Channel channel) {
+    try {
+      return kv(channel, SHORT_CALL).put(PutRequest.newBuilder().setKey(KEY).build()).hasHeader();
+    } catch (StatusRuntimeException _) {
+      return false;
+    }
   }
 
-  private static StatusResponse askStatus(Channel channel) {
+  private static KVGrpc.KVBlockingStub kv(Channel channel, Duration timeout) {
+    return KVGrpc.newBlockingStub(channel).withDeadlineAfter(timeout);
+  }
+
+  private static StatusResponse status(Channel channel) {
     return MaintenanceGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(2, TimeUnit.SECONDS)
+        .withDeadlineAfter(SHORT_CALL)
         .status(StatusRequest.getDefaultInstance());
   }
 
-  /// Opens connections to the current leader.
+  /// Polls a member until the condition holds. Returns `System.nanoTime` of the last poll's start.
+  private long await(int number, String what, Predicate<Channel> condition) {
+    long deadline = System.nanoTime() + POLL_TIMEOUT.toNanos();
+    String last = "no success";
+    for (long now = System.nanoTime(); now < deadline; now = System.nanoTime()) {
+      members.get(number).checkAlive();
+      // A plain socket probes first, because it is much cheaper than a channel.
+      try (var probe = new Socket(endpoints.get(number).host(), endpoints.get(number).port())) {
+        if (probe.isConnected() && call(number, condition::test)) {
+          return now;
+        }
+      } catch (IOException | StatusRuntimeException e) {
+        last = e.toString();
+      }
+      LockSupport.parkNanos(POLL_PAUSE.toNanos());
+    }
+    throw members.get(number).failure("waited in vain for %s: %s".formatted(what, last));
+  }
+
+  /// Makes one call over a new connection.
+  private <T> T call(int number, Function<Channel, T> call) {
+    ManagedChannel channel = open(endpoints.get(number));
+    try {
+      return call.apply(channel);
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  private ManagedChannel open(LoadEndpoint endpoint) {
+    var builder = NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port());
+    security.applyTo(builder, endpoint);
+    return builder.build();
+  }
+
   public Connections connectToLeader(int count) {
-    return new Connections(List.of(leader()), count, security).open();
+    return new Connections(List.of(endpoints.get(indexOfLeader())), count, security).open();
   }
 
   /// What a client needs to connect to the members.
@@ -300,64 +291,43 @@ public final class BenchCluster implements AutoCloseable {
     return security;
   }
 
-  /// The current leader.
-  public LoadEndpoint leader() {
-    return members.get(indexOfLeader()).endpoint();
+  public int indexOfLeader() {
+    var leader = new AtomicInteger();
+    await(0, "a leader", _ -> leads(leader.updateAndGet(i -> (i + 1) % members.size())));
+    return leader.get();
   }
 
-  public int indexOfLeader() {
-    for (int poll = 0; poll < ELECTION_POLLS; poll++) {
-      for (int i = 0; i < members.size(); i++) {
-        try {
-          StatusResponse status = status(members.get(i).endpoint());
-          if (status.getLeader() == status.getHeader().getMemberId()) {
-            return i;
-          }
-        } catch (StatusRuntimeException _) {
-          // The member may be busy. Try the others, and poll again.
-        }
-      }
-      LockSupport.parkNanos(POLL_NANOS);
-    }
-    throw new IllegalStateException("the cluster has no leader");
+  private boolean leads(int number) {
+    StatusResponse status = call(number, BenchCluster::status);
+    return status.getLeader() == status.getHeader().getMemberId();
   }
 
   public List<LoadEndpoint> endpoints() {
-    return members.stream().map(ServerProcess::endpoint).toList();
-  }
-
-  /// A connection to each member; the caller closes them.
-  public List<ManagedChannel> openChannels() {
-    return endpoints().stream().map(polling::open).toList();
+    return List.copyOf(endpoints);
   }
 
   public double cpuSeconds() {
     return members.stream().mapToDouble(ServerProcess::cpuSeconds).sum();
   }
 
-  /// Waits until the members are idle, or for 20 seconds.
-  public void awaitRest() {
-    long begun = System.nanoTime();
-    double looked = cpuSeconds();
-    while (System.nanoTime() - begun < MAX_REST_NANOS) {
-      LockSupport.parkNanos(REST_NANOS);
-      double now = cpuSeconds();
-      if (now - looked < REST_CPU_SHARE * REST_NANOS / 1e9) {
-        return;
-      }
-      looked = now;
-    }
-  }
-
   public double residentMegabytes() {
     return members.stream().mapToDouble(ServerProcess::residentMegabytes).sum();
   }
 
-  /// The bytes that all processes have written to the members' disk, if that is known.
-  public OptionalDouble writtenBytes() {
-    return device
-        .map(disk -> OptionalDouble.of((double) disk.writtenBytes()))
-        .orElse(OptionalDouble.empty());
+  /// Waits until the members are idle, or for 20 seconds.
+  public void awaitRest() {
+    for (int poll = 0; poll < MAX_REST_POLLS; poll++) {
+      double before = cpuSeconds();
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(500));
+      if (cpuSeconds() - before < REST_CPU_SHARE / 2) {
+        return;
+      }
+    }
+  }
+
+  /// The seconds since a value of `System.nanoTime`.
+  public static double secondsSince(long nanos) {
+    return (System.nanoTime() - nanos) / 1e9;
   }
 
   @Override
@@ -371,11 +341,11 @@ public final class BenchCluster implements AutoCloseable {
   }
 
   private synchronized void remove() {
-    removed = true;
-    members.forEach(ServerProcess::kill);
-    if (!Files.exists(folder)) {
+    if (removed) {
       return;
     }
+    removed = true;
+    members.forEach(ServerProcess::kill);
     try (Stream<Path> files = Files.walk(folder)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);

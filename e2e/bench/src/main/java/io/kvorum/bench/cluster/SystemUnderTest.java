@@ -1,12 +1,11 @@
 package io.kvorum.bench.cluster;
 
+import io.kvorum.bench.load.LoadEndpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -17,7 +16,6 @@ import java.util.stream.Stream;
 public record SystemUnderTest(String name, List<String> command, boolean tls) {
 
   private static final String PEER_TLS = "--peer-auto-tls";
-  private static final long VERSION_TIMEOUT_SECONDS = 120;
 
   /// Kvorum prints the etcd version that it is compatible with first, and its own last.
   private static final Pattern VERSION = Pattern.compile("(?m)^(etcd|Kvorum) Version: (\\S+)");
@@ -36,32 +34,28 @@ public record SystemUnderTest(String name, List<String> command, boolean tls) {
     return Stream.concat(command.stream(), Stream.of(flag)).toList();
   }
 
-  String clientScheme() {
-    return tls ? "https" : "http";
+  String clientUrl(LoadEndpoint endpoint) {
+    return (tls ? "https://" : "http://") + endpoint;
   }
 
-  String peerScheme() {
-    return tls || command.contains(PEER_TLS) ? "https" : "http";
+  String peerUrl(int port) {
+    return (tls || command.contains(PEER_TLS) ? "https" : "http") + "://127.0.0.1:" + port;
   }
 
   /// Asks the program for its product and version, such as "etcd 3.6.5".
   public String version() {
     try {
-      Process process = ServerProcess.builder(commandWith("--version")).start();
-      if (!process.waitFor(VERSION_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-        process.destroyForcibly();
-        throw new IllegalStateException(command.getFirst() + " --version did not end");
-      }
+      Path log = Files.createTempFile("version", ".out");
+      log.toFile().deleteOnExit();
+      var process = new ServerProcess(commandWith("--version"), log);
+      int _ = process.awaitExit();
       return VERSION
-          .matcher(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+          .matcher(String.join("\n", process.output()))
           .results()
           .map(match -> match.group(1) + " " + match.group(2))
           .reduce("of an unknown version", (_, last) -> last);
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot start " + command.getFirst(), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while asking for a version", e);
+      throw new UncheckedIOException("cannot create a temporary file", e);
     }
   }
 

@@ -5,9 +5,9 @@ import java.util.Locale;
 /// A quantity that a case measures.
 enum BenchMetric {
   RATE("req/s", "%,.0f"),
-  P50("p50 ms", "%.2f"),
   P99("p99 ms", "%.2f"),
-  P999("p99.9 ms", "%.2f"),
+
+  SECONDS("seconds", "%.2f"),
 
   /// CPU seconds of all server processes per 1,000 requests.
   CPU("server cpu s/1k", "%.4f"),
@@ -15,13 +15,8 @@ enum BenchMetric {
   /// CPU seconds of all server processes since they started.
   START_CPU("server cpu s", "%.2f"),
 
-  /// Bytes written to the servers' disk, including those of other processes.
-  WRITTEN("disk bytes/req", "%,.0f"),
-
   /// Memory of all server processes together, at the end.
   RESIDENT("rss MB", "%,.0f"),
-
-  SECONDS("seconds", "%.2f"),
 
   /// The maximum, where there are too few samples for a percentile.
   LONGEST("longest s", "%.2f"),

@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SequencedMap;
+import java.util.Set;
 
 /// The measurements of all cases, systems and rounds, in the order first measured.
 public final class ComparisonResults {
@@ -19,57 +19,50 @@ public final class ComparisonResults {
       return new Contender(system.name(), system.version(), system.tls());
     }
 
-    /// Targets apply to Kvorum alone, not to a second release of etcd.
-    boolean hasTargets() {
-      return version.startsWith("Kvorum");
-    }
-
     @Override
     public String toString() {
       return "%s is %s, %s TLS".formatted(name, version, tls ? "with" : "without");
     }
   }
 
-  /// The metrics of one run of a case.
-  static final class Measurement {
-    private final Map<BenchMetric, Double> figures = new EnumMap<>(BenchMetric.class);
+  /// One system's figure in one case.
+  ///
+  /// @param ratio to the baseline, if there is one and this is another system
+  /// @param target what the median or the ratio is held against
+  record Cell(
+      List<Double> rounds,
+      double median,
+      Optional<Double> ratio,
+      Optional<PerformanceTarget> target) {
 
-    Measurement with(BenchMetric figure, double value) {
-      figures.put(figure, value);
-      return this;
+    double judged() {
+      return target.orElseThrow().absolute() ? median : ratio.orElseThrow();
     }
 
-    Map<BenchMetric, Double> figures() {
-      return figures;
+    boolean meetsTarget() {
+      return target.orElseThrow().isMetBy(judged());
     }
   }
 
-  private final List<Contender> contenders;
-  private final SequencedMap<BenchCase, Map<BenchMetric, List<List<Double>>>> values =
-      new LinkedHashMap<>();
+  private final List<Contender> systems;
+  private final Map<BenchCase, Map<BenchMetric, List<List<Double>>>> values = new LinkedHashMap<>();
   private final List<String> failures = new ArrayList<>();
 
-  ComparisonResults(List<Contender> contenders) {
-    this.contenders = contenders;
-  }
-
-  List<String> contenders() {
-    return contenders.stream().map(Contender::name).toList();
+  ComparisonResults(List<Contender> systems) {
+    this.systems = systems;
   }
 
   List<Contender> systems() {
-    return contenders;
+    return systems;
   }
 
-  public void add(BenchCase what, int contender, Measurement measurement) {
-    var figures = values.computeIfAbsent(what, _ -> new EnumMap<>(BenchMetric.class));
-    measurement
-        .figures()
-        .forEach((figure, value) ->
-            figures
-                .computeIfAbsent(figure, _ -> contenders.stream().map(_ -> empty()).toList())
-                .get(contender)
-                .add(value));
+  void add(BenchCase what, int contender, Map<BenchMetric, Double> figures) {
+    var all = values.computeIfAbsent(what, _ -> new EnumMap<>(BenchMetric.class));
+    figures.forEach((figure, value) ->
+        all.computeIfAbsent(
+                figure, _ -> systems.stream().<List<Double>>map(_ -> new ArrayList<>()).toList())
+            .get(contender)
+            .add(value));
   }
 
   void addFailure(String description) {
@@ -81,28 +74,28 @@ public final class ComparisonResults {
     return List.copyOf(failures);
   }
 
-  /// The target that a system's median is held against. There is none while the median, or the
-  /// baseline that the target needs, is missing.
-  Optional<PerformanceTarget> target(BenchCase what, BenchMetric figure, int contender) {
-    if (contender == 0
-        || !contenders.get(contender).hasTargets()
-        || rounds(what, figure, contender).isEmpty()) {
+  Set<BenchCase> cases() {
+    return values.keySet();
+  }
+
+  Set<BenchMetric> figures(BenchCase what) {
+    return values.getOrDefault(what, Map.of()).keySet();
+  }
+
+  /// Empty if the system has no such figure. Targets apply to Kvorum alone.
+  Optional<Cell> cell(BenchCase what, BenchMetric figure, int contender) {
+    List<Double> rounds = rounds(what, figure, contender);
+    if (rounds.isEmpty()) {
       return Optional.empty();
     }
-    return PerformanceTarget.of(what, figure)
-        .filter(target -> target.absolute() || base(what, figure) != 0);
-  }
-
-  private static List<Double> empty() {
-    return new ArrayList<>();
-  }
-
-  Iterable<BenchCase> cases() {
-    return values.sequencedKeySet();
-  }
-
-  Iterable<BenchMetric> figures(BenchCase what) {
-    return values.getOrDefault(what, Map.of()).keySet();
+    double median = ComparisonTurn.median(rounds);
+    double base = base(what, figure);
+    var ratio = Optional.of(median / base).filter(_ -> contender > 0 && base != 0);
+    boolean judged = contender > 0 && systems.get(contender).version().startsWith("Kvorum");
+    Optional<PerformanceTarget> target =
+        PerformanceTarget.of(what, figure)
+            .filter(each -> judged && (each.absolute() || ratio.isPresent()));
+    return Optional.of(new Cell(rounds, median, ratio, target));
   }
 
   /// One value for each round.
@@ -111,28 +104,14 @@ public final class ComparisonResults {
     return ofFigure == null ? List.of() : ofFigure.get(contender);
   }
 
-  /// The median over the rounds, or 0 if there is none.
-  double median(BenchCase what, BenchMetric figure, int contender) {
-    double[] sorted =
-        rounds(what, figure, contender).stream()
-            .mapToDouble(Double::doubleValue)
-            .sorted()
-            .toArray();
-    if (sorted.length == 0) {
-      return 0;
-    }
-    int middle = sorted.length / 2;
-    return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
-  }
-
-  /// The baseline: the first system's median. For reads after puts, the better of its rates after
-  /// puts and at rest.
+  /// The baseline: the first system's median, or 0. For reads after puts, the better of its rates
+  /// after puts and at rest.
   double base(BenchCase what, BenchMetric figure) {
-    double own = median(what, figure, 0);
-    if (figure != BenchMetric.RATE || !what.name().contains(RequestScenario.AFTER_PUTS)) {
-      return own;
-    }
-    var atRest = new BenchCase(what.members(), what.name().replace(RequestScenario.AFTER_PUTS, ""));
-    return Math.max(own, median(atRest, figure, 0));
+    List<Double> rounds = rounds(what, figure, 0);
+    double own = rounds.isEmpty() ? 0 : ComparisonTurn.median(rounds);
+    var atRest = new BenchCase(what.members(), what.name().replace(RequestCases.AFTER_PUTS, ""));
+    return figure != BenchMetric.RATE || atRest.equals(what)
+        ? own
+        : Math.max(own, base(atRest, figure));
   }
 }

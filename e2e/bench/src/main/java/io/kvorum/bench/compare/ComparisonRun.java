@@ -1,148 +1,109 @@
 package io.kvorum.bench.compare;
 
 import io.grpc.StatusRuntimeException;
-import io.kvorum.bench.cluster.BenchCluster;
 import io.kvorum.bench.cluster.SystemUnderTest;
-import io.kvorum.bench.load.LoadPlan;
+import io.kvorum.bench.compare.ComparisonOptions.Kind;
 import io.kvorum.bench.load.ProgressLine;
 import java.io.UncheckedIOException;
-import java.time.Duration;
+import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
-import java.util.function.LongSupplier;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Consumer;
 
 /// Runs each scenario on every system in turn, on new clusters. The order alternates between
-/// rounds, so a drift in machine speed affects all systems alike. The first round always completes;
-/// later rounds skip what exceeds the time budget. A scenario that fails is noted in the results,
-/// and the others go on.
+/// rounds, so a drift in machine speed affects all systems alike. A scenario that fails is noted in
+/// the results, and the others go on.
 public final class ComparisonRun {
 
-  private static final int WARM_UP_MEMBERS = 1;
-  private static final long BEGUN = System.nanoTime();
+  /// Cases that share a cluster.
+  private record Scenario(String name, int members, Consumer<ComparisonTurn> cases) {}
 
-  private final ComparisonConfig settings;
+  private final List<SystemUnderTest> systems;
+  private final ComparisonOptions options;
+  private final Path folder;
+  private final List<Scenario> scenarios = new ArrayList<>();
   private final ComparisonResults results;
 
-  public ComparisonRun(ComparisonConfig settings) {
-    this.settings = settings;
+  public ComparisonRun(List<SystemUnderTest> systems, ComparisonOptions options, Path folder) {
+    options.check();
+    this.systems = systems.stream().map(each -> options.tls ? each.withTls() : each).toList();
+    this.options = options;
+    this.folder = folder;
     this.results =
-        new ComparisonResults(
-            settings.contenders().stream().map(ComparisonResults.Contender::of).toList());
+        new ComparisonResults(this.systems.stream().map(ComparisonResults.Contender::of).toList());
+    plan(Kind.START, options.members, RestartCases::start);
+    if (!Collections.disjoint(options.cases, EnumSet.range(Kind.PUT, Kind.WATCH))) {
+      options.members.forEach(
+          size -> scenarios.add(new Scenario("requests", size, RequestCases::measureAll)));
+    }
+    plan(Kind.LOADED, List.of(1), RestartCases::loaded);
+    plan(Kind.JOIN, List.of(3), RestartCases::join);
+    plan(Kind.FAILOVER, List.of(3), FailoverCase::measure);
+    plan(Kind.RETURN, List.of(1), RestartCases::returningClients);
+    plan(Kind.MEMORY, options.members, RequestCases::memory);
+  }
+
+  private void plan(Kind kind, List<Integer> sizes, Consumer<ComparisonTurn> cases) {
+    if (options.cases.contains(kind)) {
+      String name = kind.name().toLowerCase(Locale.ROOT);
+      sizes.forEach(size -> scenarios.add(new Scenario(name, size, cases)));
+    }
   }
 
   public ComparisonResults run() {
-    results.systems().forEach(system -> say(system.toString()));
-    if (!settings.settle().isZero()) {
-      warmUpLoad();
+    results.systems().forEach(system -> ProgressLine.say(system.toString()));
+    if (options.settleSeconds > 0) {
+      warmUpGenerator();
     }
-    List<BenchScenario> scenarios = scenarios();
-    var longest = new HashMap<BenchScenario, Duration>();
-    for (int round = 0; round < settings.rounds(); round++) {
-      for (BenchScenario scenario : scenarios) {
-        Duration begun = elapsed();
-        Duration before = longest.getOrDefault(scenario, Duration.ZERO);
-        if (round > 0 && begun.plus(before).compareTo(settings.within()) > 0) {
-          say(
-              "round %d of %d: %s, members: %d: skipped, it would not finish within %d minutes"
-                  .formatted(
-                      round + 1,
-                      settings.rounds(),
-                      scenario.name(),
-                      scenario.members(),
-                      settings.within().toMinutes()));
-          continue;
+    for (int round = 1; round <= options.rounds; round++) {
+      ProgressLine.say("round %d of %d".formatted(round, options.rounds));
+      for (Scenario scenario : scenarios) {
+        for (int turn = 0; turn < systems.size(); turn++) {
+          run(scenario, round % 2 == 1 ? turn : systems.size() - 1 - turn);
         }
-        for (int turn = 0; turn < settings.contenders().size(); turn++) {
-          int last = settings.contenders().size() - 1;
-          run(scenario, round, round % 2 == 0 ? turn : last - turn);
-        }
-        Duration took = elapsed().minus(begun);
-        longest.merge(scenario, took, (one, other) -> one.compareTo(other) > 0 ? one : other);
       }
     }
     return results;
   }
 
-  private static Duration elapsed() {
-    return Duration.ofNanos(System.nanoTime() - BEGUN);
+  /// Otherwise the first system would pay for the compilation of the load generator.
+  private void warmUpGenerator() {
+    ProgressLine.say("warming up the load generator");
+    var discarded = new ComparisonTurn(systems.getFirst(), 1, options, folder, (_, _) -> {});
+    try (var cluster = discarded.start()) {
+      RequestCases.settle(cluster, options);
+    }
+    if (options.cases.contains(Kind.RETURN)) {
+      RestartCases.returningClients(discarded);
+    }
   }
 
-  private void run(BenchScenario scenario, int round, int contender) {
-    SystemUnderTest program = settings.contenders().get(contender);
-    say(
-        "round %d of %d: %s, members: %d: %s"
-            .formatted(
-                round + 1, settings.rounds(), program.name(), scenario.members(), scenario.name()));
+  private void run(Scenario scenario, int contender) {
+    SystemUnderTest system = systems.get(contender);
+    String title = "%s, members: %d: %s".formatted(system.name(), scenario.members, scenario.name);
+    ProgressLine.say(title);
     try {
-      scenario.run(new BenchScenario.Run(program, contender, settings, results));
+      scenario.cases.accept(
+          new ComparisonTurn(
+              system,
+              scenario.members,
+              options,
+              folder,
+              (what, figures) -> add(what, contender, figures)));
     } catch (IllegalStateException | StatusRuntimeException | UncheckedIOException e) {
-      String failure =
-          "%s, members: %d: %s: %s"
-              .formatted(program.name(), scenario.members(), scenario.name(), e.getMessage());
-      say("failed: " + failure);
-      results.addFailure(failure);
+      ProgressLine.say("failed: " + e.getMessage());
+      results.addFailure(title + ": " + e.getMessage());
     }
   }
 
-  private List<BenchScenario> scenarios() {
-    var scenarios = new ArrayList<BenchScenario>();
-    if (settings.has(ComparisonConfig.Kind.START)) {
-      settings.members().forEach(members -> scenarios.add(new StartScenario(members)));
-    }
-    boolean requests =
-        Set.of(
-                ComparisonConfig.Kind.PUT,
-                ComparisonConfig.Kind.RANGE,
-                ComparisonConfig.Kind.TXN,
-                ComparisonConfig.Kind.MIXED,
-                ComparisonConfig.Kind.LEASE,
-                ComparisonConfig.Kind.WATCH)
-            .stream()
-            .anyMatch(settings::has);
-    if (requests) {
-      settings.members().forEach(members -> scenarios.add(new RequestScenario(members)));
-    }
-    if (settings.has(ComparisonConfig.Kind.LOADED)) {
-      settings.loadedKeys().forEach(keys -> scenarios.add(new LargeStoreScenario(keys)));
-    }
-    if (settings.has(ComparisonConfig.Kind.CATCH_UP)) {
-      scenarios.add(new CatchUpScenario(settings.loadedKeys().getFirst()));
-    }
-    if (settings.has(ComparisonConfig.Kind.FAILOVER)) {
-      scenarios.add(new FailoverScenario());
-    }
-    if (settings.has(ComparisonConfig.Kind.RETURN)) {
-      scenarios.add(new ReturnScenario());
-    }
-    if (settings.has(ComparisonConfig.Kind.MEMORY)) {
-      settings.members().forEach(members -> scenarios.add(new MemoryScenario(members)));
-    }
-    return scenarios;
-  }
-
-  /// Runs a load and discards the result, so that JIT compilation of the load generator does not
-  /// penalize the first system.
-  private void warmUpLoad() {
-    say("warming up the load generator");
-    SystemUnderTest first = settings.contenders().getFirst();
-    try (var cluster =
-        new BenchCluster(first, WARM_UP_MEMBERS, settings.folder(), settings.quotaBytes())) {
-      RequestScenario.fill(cluster, settings);
-      RequestScenario.settle(cluster, settings);
-      if (settings.has(ComparisonConfig.Kind.RETURN)) {
-        var _ = ReturnScenario.measure(cluster, settings);
-      }
-    }
-  }
-
-  /// Prints a progress line with the elapsed seconds to standard error.
-  public static void say(String line) {
-    System.err.printf("%4d s  %s%n", elapsed().toSeconds(), line);
-  }
-
-  static ProgressLine progress(LongSupplier done, String what, long total) {
-    return ProgressLine.show(ProgressLine.onTerminal(), done, what, LoadPlan.of(1, total));
+  private void add(BenchCase what, int contender, Map<BenchMetric, Double> figures) {
+    results.add(what, contender, figures);
+    BenchMetric first = Collections.min(figures.keySet());
+    double value = figures.getOrDefault(first, 0.0);
+    ProgressLine.say("  %s: %s %s".formatted(what.name(), first.format(value), first.text()));
   }
 }

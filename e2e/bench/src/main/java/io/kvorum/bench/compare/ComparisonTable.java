@@ -3,6 +3,7 @@ package io.kvorum.bench.compare;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.bench.compare.ComparisonResults.Cell;
 import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
@@ -12,8 +13,6 @@ import java.util.stream.IntStream;
 
 /// Formats a comparison: medians over the rounds, ratios to the first system, and targets.
 public final class ComparisonTable {
-
-  private static final String UNMET = "UNMET";
 
   private final ComparisonResults results;
   private final StringBuilder text = new StringBuilder();
@@ -26,152 +25,105 @@ public final class ComparisonTable {
 
   public static String text(ComparisonResults results) {
     var table = new ComparisonTable(results);
-    results.systems().forEach(system -> table.text.append(system).append('\n'));
-    for (BenchCase what : results.cases()) {
-      table.append(what);
+    StringBuilder text = table.text;
+    results.systems().forEach(system -> text.append(system).append('\n'));
+    results.cases().forEach(table::append);
+    if (table.targets > 0) {
+      int met = table.targets - table.unmet.size();
+      text.append("%n%d of %d targets met%n".formatted(met, table.targets));
     }
-    table.text.append(table.summary());
-    results.failures().forEach(failure -> table.text.append("\nFAILED  " + failure + "\n"));
-    return table.text.toString();
+    table.unmet.forEach(each -> text.append("  UNMET  " + each + "\n"));
+    results.failures().forEach(failure -> text.append("\nFAILED  " + failure + "\n"));
+    return text.toString();
   }
 
   private void append(BenchCase what) {
     text.append("%n%-48s".formatted(what));
-    for (int i = 0; i < results.contenders().size(); i++) {
-      text.append("%12s".formatted(results.contenders().get(i)));
-      if (i > 0) {
-        text.append("%9s  %-13s".formatted("ratio", "rounds"));
-      }
+    for (int i = 0; i < results.systems().size(); i++) {
+      text.append("%12s".formatted(results.systems().get(i).name()));
+      text.append(i == 0 ? "" : "%9s  %-13s".formatted("ratio", "rounds"));
     }
     text.append("  target\n");
-    for (BenchMetric figure : results.figures(what)) {
-      boolean news =
-          IntStream.range(0, results.contenders().size())
-              .anyMatch(i -> results.median(what, figure, i) != 0);
-      if (figure != BenchMetric.FAILED || news) {
-        append(what, figure);
-      }
-    }
+    results.figures(what).forEach(figure -> append(what, figure));
   }
 
   private void append(BenchCase what, BenchMetric figure) {
     var line = new StringBuilder("  %-46s".formatted(figure.text()));
     var marks = new ArrayList<String>();
-    for (int i = 0; i < results.contenders().size(); i++) {
-      double median = results.median(what, figure, i);
-      boolean measured = !results.rounds(what, figure, i).isEmpty();
-      line.append("%12s".formatted(measured ? figure.format(median) : "-"));
-      double base = results.base(what, figure);
-      if (i > 0) {
-        boolean comparable = base != 0 && measured;
+    boolean shown = figure != BenchMetric.FAILED;
+    for (int i = 0; i < results.systems().size(); i++) {
+      Optional<Cell> cell = results.cell(what, figure, i);
+      shown |= cell.filter(each -> each.median() != 0).isPresent();
+      line.append("%12s".formatted(cell.map(each -> figure.format(each.median())).orElse("-")));
+      Optional<Double> ratio = cell.flatMap(Cell::ratio);
+      if (ratio.isPresent()) {
         line.append(
-            "%9s  %-13s"
-                .formatted(
-                    comparable ? times(median / base) : "-",
-                    comparable ? ratiosOfRounds(what, figure, i) : ""));
+            String.format(Locale.ROOT, "%8.2f×  %-13s", ratio.get(), spread(what, figure, i)));
+      } else if (i > 0) {
+        line.append("%9s  %-13s".formatted("-", ""));
       }
-      Optional<PerformanceTarget> target = results.target(what, figure, i);
-      if (target.isPresent()) {
-        marks.add(judge(what, figure, target.get(), i, median, base));
+      if (cell.flatMap(Cell::target).isPresent()) {
+        String system = results.systems().get(i).name();
+        marks.add(judge("%s: %s of %s".formatted(what, figure.text(), system), cell.orElseThrow()));
       }
     }
     PerformanceTarget.of(what, figure)
-        .ifPresent(t -> line.append("  %-8s %s".formatted(t, String.join(" ", marks))));
-    text.append(line.toString().stripTrailing()).append('\n');
+        .ifPresent(target -> line.append("  %-8s %s".formatted(target, String.join(" ", marks))));
+    text.append(shown ? line.toString().stripTrailing() + "\n" : "");
   }
 
-  private String judge(
-      BenchCase what,
-      BenchMetric figure,
-      PerformanceTarget target,
-      int contender,
-      double median,
-      double base) {
+  private String judge(String subject, Cell cell) {
     targets++;
-    double ratio = base == 0 ? 0 : median / base;
-    if (target.isMet(median, ratio)) {
+    if (cell.meetsTarget()) {
       return "met";
     }
-    String found = target.absolute() ? figure.format(median) + " s" : times(ratio);
-    unmet.add(
-        "%s: %s of %s is %s, wanted %s"
-            .formatted(what, figure.text(), results.contenders().get(contender), found, target));
-    return UNMET;
+    PerformanceTarget target = cell.target().orElseThrow();
+    unmet.add("%s is %s, wanted %s".formatted(subject, target.format(cell.judged()), target));
+    return "UNMET";
   }
 
-  private String ratiosOfRounds(BenchCase what, BenchMetric figure, int contender) {
-    DoubleSummaryStatistics ratios = roundRatios(what, figure, contender);
+  /// The lowest and the highest ratio of a round.
+  private String spread(BenchCase what, BenchMetric figure, int contender) {
+    List<Double> first = results.rounds(what, figure, 0);
+    List<Double> other = results.rounds(what, figure, contender);
+    DoubleSummaryStatistics ratios =
+        IntStream.range(0, Math.min(first.size(), other.size()))
+            .filter(round -> first.get(round) != 0)
+            .mapToDouble(round -> other.get(round) / first.get(round))
+            .summaryStatistics();
     return ratios.getCount() < 2
         ? ""
         : String.format(Locale.ROOT, "%.2f–%.2f", ratios.getMin(), ratios.getMax());
-  }
-
-  private DoubleSummaryStatistics roundRatios(BenchCase what, BenchMetric figure, int contender) {
-    List<Double> first = results.rounds(what, figure, 0);
-    List<Double> other = results.rounds(what, figure, contender);
-    return IntStream.range(0, Math.min(first.size(), other.size()))
-        .filter(round -> first.get(round) != 0)
-        .mapToDouble(round -> other.get(round) / first.get(round))
-        .summaryStatistics();
-  }
-
-  private static String times(double ratio) {
-    return String.format(Locale.ROOT, "%.2f×", ratio);
-  }
-
-  private String summary() {
-    if (targets == 0) {
-      return "";
-    }
-    var lines =
-        new StringBuilder("%n%d of %d targets met%n".formatted(targets - unmet.size(), targets));
-    unmet.forEach(each -> lines.append("  %s  %s%n".formatted(UNMET, each)));
-    return lines.toString();
   }
 
   public static ObjectNode json(ComparisonResults results) {
     ObjectNode json = JsonNodeFactory.instance.objectNode();
     ArrayNode systems = json.putArray("systems");
     for (ComparisonResults.Contender system : results.systems()) {
-      systems
-          .addObject()
-          .put("name", system.name())
-          .put("version", system.version())
-          .put("tls", system.tls());
+      ObjectNode node = systems.addObject();
+      node.put("name", system.name()).put("version", system.version()).put("tls", system.tls());
     }
     ArrayNode cases = json.putArray("cases");
     for (BenchCase what : results.cases()) {
       ObjectNode node = cases.addObject().put("members", what.members()).put("case", what.name());
       ObjectNode figures = node.putObject("figures");
       for (BenchMetric figure : results.figures(what)) {
-        put(figures.putObject(figure.text()), results, what, figure);
+        ObjectNode ofFigure = figures.putObject(figure.text());
+        for (int i = 0; i < results.systems().size(); i++) {
+          ObjectNode ofSystem = ofFigure.putObject(results.systems().get(i).name());
+          results.cell(what, figure, i).ifPresent(cell -> put(ofSystem, cell));
+        }
       }
     }
     results.failures().forEach(json.putArray("failures")::add);
     return json;
   }
 
-  private static void put(
-      ObjectNode node, ComparisonResults results, BenchCase what, BenchMetric figure) {
-    double base = results.base(what, figure);
-    for (int i = 0; i < results.contenders().size(); i++) {
-      ObjectNode system = node.putObject(results.contenders().get(i));
-      if (results.rounds(what, figure, i).isEmpty()) {
-        continue;
-      }
-      double median = results.median(what, figure, i);
-      system.put("median", median);
-      ArrayNode rounds = system.putArray("rounds");
-      results.rounds(what, figure, i).forEach(rounds::add);
-      if (i > 0 && base != 0) {
-        system.put("ratio", median / base);
-        results
-            .target(what, figure, i)
-            .ifPresent(target ->
-                system
-                    .put("target", target.toString())
-                    .put("met", target.isMet(median, median / base)));
-      }
-    }
+  private static void put(ObjectNode node, Cell cell) {
+    node.put("median", cell.median());
+    cell.rounds().forEach(node.putArray("rounds")::add);
+    cell.ratio().ifPresent(ratio -> node.put("ratio", ratio));
+    cell.target()
+        .ifPresent(target -> node.put("target", target.toString()).put("met", cell.meetsTarget()));
   }
 }

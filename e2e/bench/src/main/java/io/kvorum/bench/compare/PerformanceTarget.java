@@ -1,120 +1,68 @@
 package io.kvorum.bench.compare;
 
+import static io.kvorum.bench.compare.BenchMetric.CPU;
+import static io.kvorum.bench.compare.BenchMetric.P99;
+import static io.kvorum.bench.compare.BenchMetric.RATE;
+import static io.kvorum.bench.compare.BenchMetric.RESIDENT;
+import static io.kvorum.bench.compare.BenchMetric.SECONDS;
+import static io.kvorum.bench.compare.BenchMetric.START_CPU;
+
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/// The bound that a metric should meet: a ratio to the first system, or an absolute value.
+/// The bound that a metric should meet: a lower one for a rate, else an upper one.
 ///
-/// @param atLeast whether it is a lower bound
-/// @param absolute whether it bounds the value itself instead of the ratio
-record PerformanceTarget(double bound, boolean atLeast, boolean absolute) {
+/// @param absolute whether it bounds the seconds themselves, not the ratio to the first system
+record PerformanceTarget(BenchMetric figure, double bound, boolean absolute) {
 
-  private static final String MANY = " c1000";
+  /// The bounds of the cases whose titles begin with a match of the regular expression.
+  private record Bounds(String title, Map<BenchMetric, Double> bounds) {}
 
-  /// The maximum ratio of resident memory for a store with little data.
-  private static final double MEMORY = 1.3;
+  private static final String START = "fresh start to first put";
 
-  private static final BenchCase SMALL_MEMBER = new BenchCase(1, "put c100");
-
-  /// The minimum throughput and maximum CPU for puts, per cluster size and client count.
-  private record Puts(double rate, double cpu) {}
-
-  private static final Map<BenchCase, Puts> PUTS =
-      Map.of(
-          new BenchCase(1, "put c1"), new Puts(1.1, 0.75),
-          new BenchCase(1, "put c100"), new Puts(2, 0.4),
-          new BenchCase(1, "put c1000"), new Puts(2.2, 0.4),
-          new BenchCase(3, "put c1"), new Puts(1.1, 0.8),
-          new BenchCase(3, "put c100"), new Puts(1.8, 0.5),
-          new BenchCase(3, "put c1000"), new Puts(2, 0.45));
-
-  /// The maximum ratio of durations for one-time operations.
-  private static final Map<String, Double> SECONDS =
-      Map.of(
-          LargeStoreScenario.PAGES, 0.07,
-          LargeStoreScenario.RESTART, 0.3,
-          LargeStoreScenario.RESTART_AFTER_KILL, 0.3,
-          LargeStoreScenario.SNAPSHOT, 0.7,
-          CatchUpScenario.NAME, 0.6,
-          ReturnScenario.NAME, 0.9,
-          FailoverScenario.NAME, 0.7);
+  private static final List<Bounds> ALL =
+      List.of(
+          new Bounds("put c1, 1 ", Map.of(RATE, 1.1, CPU, 0.75, P99, 1.0)),
+          new Bounds("put c100, 1 ", Map.of(RATE, 2.0, CPU, 0.4, P99, 1.0, RESIDENT, 1.3)),
+          new Bounds("put c1000, 1 ", Map.of(RATE, 2.2, CPU, 0.4, P99, 1.0)),
+          new Bounds("put c1, 3 ", Map.of(RATE, 1.1, CPU, 0.8, P99, 1.0)),
+          new Bounds("put c100, 3 ", Map.of(RATE, 1.8, CPU, 0.5, P99, 1.0)),
+          new Bounds("put c1000, 3 ", Map.of(RATE, 2.0, CPU, 0.45, P99, 1.0)),
+          new Bounds("range.* c1000,", Map.of(RATE, 1.2, CPU, 0.8)),
+          new Bounds("watch, one key, \\d+ member", Map.of(RATE, 1.3, CPU, 0.8)),
+          new Bounds("1 M keys: load, 1 ", Map.of(RATE, 1.5, RESIDENT, 1.0)),
+          new Bounds("1 M keys: all of them", Map.of(SECONDS, 0.07)),
+          new Bounds("1 M keys: (restart|the same)", Map.of(SECONDS, 0.3)),
+          new Bounds("1 M keys: etcdctl snapshot", Map.of(SECONDS, 0.7)),
+          new Bounds("fourth member", Map.of(SECONDS, 0.6)),
+          new Bounds("all clients served", Map.of(SECONDS, 0.9)),
+          new Bounds("failover", Map.of(SECONDS, 0.7)),
+          new Bounds("memory", Map.of(RESIDENT, 1.3)),
+          new Bounds(START + ", 1 ", Map.of(SECONDS, 1.0, START_CPU, 0.6)),
+          new Bounds(START, Map.of(SECONDS, 3.0, START_CPU, 2.1)),
+          new Bounds("puts in second 1 ", Map.of(RATE, 0.5)),
+          new Bounds("puts in second 3 ", Map.of(RATE, 1.0)));
 
   static Optional<PerformanceTarget> of(BenchCase what, BenchMetric figure) {
-    if (what.equals(SMALL_MEMBER) && figure == BenchMetric.RESIDENT) {
-      return atMost(MEMORY);
-    }
-    Puts puts = PUTS.get(what);
-    if (puts != null) {
-      return figure == BenchMetric.P99 ? atMost(1) : ofRateAndCpu(puts.rate(), puts.cpu(), figure);
-    }
-    String name = what.name();
-    if (name.startsWith("range") && name.endsWith(MANY)) {
-      return ofRateAndCpu(1.2, 0.8, figure);
-    }
-    if (name.equals(LargeStoreScenario.LOAD)) {
-      return switch (figure) {
-        case RATE -> atLeast(1.5);
-        case RESIDENT -> atMost(1);
-        default -> Optional.empty();
-      };
-    }
-    if (name.startsWith(MemoryScenario.NAME)) {
-      return atMost(MEMORY);
-    }
-    if (name.equals(StreamCases.WATCH)) {
-      return ofRateAndCpu(1.3, 0.8, figure);
-    }
-    if (name.equals(StartScenario.NAME)) {
-      return ofStart(what.members() == 1, figure);
-    }
-    if (name.equals(StartScenario.loadOf(1))) {
-      return atLeast(0.5);
-    }
-    if (name.equals(StartScenario.loadOf(StartScenario.SECONDS_OF_LOAD))) {
-      return atLeast(1);
-    }
-    Double seconds = SECONDS.get(name);
-    return seconds != null && figure == BenchMetric.SECONDS ? atMost(seconds) : Optional.empty();
+    return ALL.stream()
+        .filter(each -> what.toString().matches(each.title() + ".*"))
+        .findFirst()
+        .map(each -> each.bounds().get(figure))
+        .map(bound -> new PerformanceTarget(figure, bound, what.name().equals(START)));
   }
 
-  private static Optional<PerformanceTarget> ofRateAndCpu(
-      double rate, double cpu, BenchMetric figure) {
-    return switch (figure) {
-      case RATE -> atLeast(rate);
-      case CPU -> atMost(cpu);
-      default -> Optional.empty();
-    };
+  boolean isMetBy(double judged) {
+    return figure == RATE ? judged >= bound : judged <= bound;
   }
 
-  private static Optional<PerformanceTarget> ofStart(boolean alone, BenchMetric figure) {
-    return switch (figure) {
-      case SECONDS -> atMostSeconds(alone ? 1 : 3);
-      case START_CPU -> atMostSeconds(alone ? 0.6 : 2.1);
-      default -> Optional.empty();
-    };
-  }
-
-  private static Optional<PerformanceTarget> atMostSeconds(double bound) {
-    return Optional.of(new PerformanceTarget(bound, false, true));
-  }
-
-  private static Optional<PerformanceTarget> atLeast(double bound) {
-    return Optional.of(new PerformanceTarget(bound, true, false));
-  }
-
-  private static Optional<PerformanceTarget> atMost(double bound) {
-    return Optional.of(new PerformanceTarget(bound, false, false));
-  }
-
-  boolean isMet(double value, double ratio) {
-    double judged = absolute ? value : ratio;
-    return atLeast ? judged >= bound : judged <= bound;
+  String format(double value) {
+    return String.format(Locale.ROOT, "%.2f%s", value, absolute ? " s" : "×");
   }
 
   @Override
   public String toString() {
-    return String.format(
-        Locale.ROOT, "%s %.2f%s", atLeast ? "≥" : "≤", bound, absolute ? " s" : "×");
+    return (figure == RATE ? "≥ " : "≤ ") + format(bound);
   }
 }

@@ -1,20 +1,16 @@
 package io.kvorum.bench.kubernetes;
 
-import com.google.protobuf.ByteString;
 import io.kvorum.bench.cluster.BenchCluster;
 import io.kvorum.bench.cluster.SystemUnderTest;
-import io.kvorum.bench.compare.ComparisonRun;
 import io.kvorum.bench.load.Connections;
 import io.kvorum.bench.load.LoadEndpoint;
+import io.kvorum.bench.load.ProgressLine;
 import io.kvorum.bench.load.SecurityOptions;
-import io.kvorum.node.proto.etcd.KVGrpc;
-import io.kvorum.node.proto.etcd.RangeRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /// A run of `bench kubernetes`.
 ///
@@ -24,11 +20,6 @@ import java.util.concurrent.TimeUnit;
 public record KubernetesRun(int nodes, boolean find, Duration warmUp, Duration duration) {
 
   private static final int MEMBERS = 3;
-
-  /// Enough for ten minutes of history at 130,000 nodes.
-  private static final long QUOTA_BYTES = 32L << 30;
-
-  private static final long COUNT_TIMEOUT_SECONDS = 20;
 
   public KubernetesRun {
     if (nodes < 1 || nodes > NodeSearch.MAX_NODES) {
@@ -48,8 +39,8 @@ public record KubernetesRun(int nodes, boolean find, Duration warmUp, Duration d
     for (int i = 0; i < systems.size(); i++) {
       SystemUnderTest system = systems.get(i).withTls();
       String description = "%s, %d members with TLS".formatted(versions.get(i), MEMBERS);
-      ComparisonRun.say(system.name() + ": " + description);
-      try (var cluster = new BenchCluster(system, MEMBERS, folder, QUOTA_BYTES)) {
+      ProgressLine.say(system.name() + ": " + description);
+      try (var cluster = new BenchCluster(system, MEMBERS, folder)) {
         all.add(
             new TrialSeries(this, cluster.endpoints(), cluster.security(), Optional.of(cluster))
                 .run(system.name(), description));
@@ -72,12 +63,8 @@ public record KubernetesRun(int nodes, boolean find, Duration warmUp, Duration d
   }
 
   private static long countKeys(List<LoadEndpoint> endpoints, SecurityOptions security) {
-    ByteString all = ByteString.copyFrom(new byte[1]);
     try (var connections = new Connections(endpoints, 1, security).open()) {
-      return KVGrpc.newBlockingStub(connections.channel(0))
-          .withDeadlineAfter(COUNT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-          .range(RangeRequest.newBuilder().setKey(all).setRangeEnd(all).setCountOnly(true).build())
-          .getCount();
+      return BenchCluster.countKeys(connections.channel(0));
     }
   }
 

@@ -1,10 +1,10 @@
 package io.kvorum.bench.kubernetes;
 
 import io.kvorum.bench.cluster.BenchCluster;
-import io.kvorum.bench.compare.ComparisonRun;
-import io.kvorum.bench.compare.ResourceMeter;
+import io.kvorum.bench.cluster.ServerProcess;
 import io.kvorum.bench.load.Connections;
 import io.kvorum.bench.load.LoadEndpoint;
+import io.kvorum.bench.load.ProgressLine;
 import io.kvorum.bench.load.SecurityOptions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ final class TrialSeries {
       while (next.isPresent()) {
         SystemTrials.Trial trial = measure(next.getAsInt(), settings.duration());
         trials.add(trial);
-        ComparisonRun.say("  " + KubernetesTable.progress(trial));
+        ProgressLine.say("  " + KubernetesTable.progress(trial));
         search = search.after(next.getAsInt(), trial.result().passed());
         next = settings.find() ? search.next() : OptionalInt.empty();
       }
@@ -70,7 +70,7 @@ final class TrialSeries {
       SystemTrials.Trial trial =
           measure(settings.nodes(), Collections.min(List.of(left, settings.duration())));
       left = left.minusNanos((long) Math.ceil(trial.result().seconds() * 1e9));
-      ComparisonRun.say("  warm-up, " + KubernetesTable.progress(trial));
+      ProgressLine.say("  warm-up, " + KubernetesTable.progress(trial));
       if (!trial.result().faults().isEmpty()) {
         throw new IllegalStateException("in the warm-up: " + trial.result().faults());
       }
@@ -81,7 +81,7 @@ final class TrialSeries {
     try (var connections =
         new Connections(endpoints, ApiServerClient.CONNECTIONS, security).open()) {
       if (nodes > population.nodeCount()) {
-        ComparisonRun.say(String.format(Locale.ROOT, "  storing the objects of %,d nodes", nodes));
+        ProgressLine.say(String.format(Locale.ROOT, "  storing the objects of %,d nodes", nodes));
         population.add(nodes - population.nodeCount(), connections);
       }
       cluster.ifPresent(BenchCluster::awaitRest);
@@ -89,14 +89,14 @@ final class TrialSeries {
           new KubernetesTrial(new TrialPlan(nodes, duration, PATIENCE), connections, population);
       long begun = System.nanoTime();
       double servers = ofMembers(BenchCluster::cpuSeconds).orElse(0);
-      double own = ResourceMeter.ownCpuSeconds();
+      double own = ServerProcess.ownCpuSeconds();
       TrialResult result = trial.run();
       double seconds = (System.nanoTime() - begun) / 1e9;
       return new SystemTrials.Trial(
           result,
           ofMembers(members -> (members.cpuSeconds() - servers) / seconds),
           ofMembers(BenchCluster::residentMegabytes),
-          (ResourceMeter.ownCpuSeconds() - own) / seconds);
+          (ServerProcess.ownCpuSeconds() - own) / seconds);
     }
   }
 

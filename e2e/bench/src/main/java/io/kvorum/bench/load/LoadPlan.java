@@ -23,6 +23,11 @@ public record LoadPlan(int clients, long total, Duration duration, double rate) 
     }
   }
 
+  /// Converts the value of an option.
+  public static Duration seconds(double seconds) {
+    return Duration.ofNanos((long) (seconds * 1e9));
+  }
+
   /// Scales the plan by the number of events per request.
   public LoadPlan times(long factor) {
     return new LoadPlan(clients, total * factor, duration, rate * factor);

@@ -11,6 +11,7 @@ import java.util.function.LongSupplier;
 public final class ProgressLine implements AutoCloseable {
 
   private static final int LINE_WIDTH = 70;
+  private static final long PROGRAM_BEGUN = System.nanoTime();
 
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(
@@ -43,6 +44,12 @@ public final class ProgressLine implements AutoCloseable {
       var _ = progress.timer.scheduleAtFixedRate(progress::print, 1, 1, TimeUnit.SECONDS);
     }
     return progress;
+  }
+
+  /// Prints a line that stays, with the elapsed seconds.
+  public static void say(String line) {
+    long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - PROGRAM_BEGUN);
+    System.err.printf("%4d s  %s%n", seconds, line);
   }
 
   public static boolean onTerminal() {

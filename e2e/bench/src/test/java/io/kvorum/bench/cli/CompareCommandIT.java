@@ -20,27 +20,24 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/// Every kind of case once, as short as can be, on real etcd, and the comparison with real members.
+/// Every kind of case once, as short as can be, on real etcd. A soak adds Kvorum.
 @Tag("tools")
 class CompareCommandIT {
 
   private static final List<String> SHORT =
       List.of(
-          "--rounds=1",
           "--settle=0",
-          "--warm-up=0.05",
           "--duration=0.1",
-          "--pause=0",
           "--trials=1",
           "--memory-minutes=0.005",
           "--key-space-size=100",
-          "--loaded-keys=2000",
+          "--loaded-keys=50",
           "--watchers=10",
           "--clients=5",
           "--returning-clients=5",
           "--write-out=json");
 
-  /// Kvorum takes part in every kind in longer runs.
+  /// Kvorum takes part in every kind in a soak. The gate runs this before Kvorum is assembled.
   private static final String SYSTEMS =
       Effort.wanted() == Effort.GATE ? "--systems=etcd" : "--systems=etcd,kvorum";
 
@@ -81,13 +78,9 @@ class CompareCommandIT {
   }
 
   @Test
-  void everyKindOnOneMember() throws Exception {
+  void requestsStartsAndMemory() throws Exception {
     JsonNode results =
-        compare(
-            SYSTEMS,
-            "--tls",
-            "--members=1",
-            "--cases=put,range,txn,mixed,lease,watch,loaded,start,memory");
+        compare(SYSTEMS, "--members=1", "--cases=put,range,txn,mixed,lease,watch,start,memory");
 
     assertThat(names(results))
         .containsExactly(
@@ -105,31 +98,36 @@ class CompareCommandIT {
             "lease keep-alive c100",
             "watch, one key",
             "watch, one key, 100 puts/s",
-            "2,000 keys: load",
-            "2,000 keys: all of them in pages of 10,000",
-            "2,000 keys: etcdctl snapshot save",
-            "2,000 keys: restart to first linearizable read",
-            "2,000 keys: the same after kill -9",
             "memory after 0 s of puts",
             "memory 0 s later");
   }
 
   @Test
-  void kvorumIsComparedWithEtcdOverTls() throws Exception {
-    JsonNode results = compare("--members=1", "--cases=put,return", "--tls");
+  void restartsOverTls() throws Exception {
+    JsonNode results = compare(SYSTEMS, "--cases=loaded,return", "--tls");
 
-    JsonNode put = results.get("cases").get(0).get("figures").get("req/s");
-    assertThat(put.get("kvorum").get("ratio").asDouble()).isPositive();
-    assertThat(put.get("etcd").get("rounds")).hasSize(1);
-    assertThat(names(results)).containsExactly("put c5", "all clients served after kill -9");
-    assertThat(results.at("/cases/1/figures/seconds/kvorum/ratio").asDouble()).isPositive();
+    assertThat(names(results))
+        .containsExactly(
+            "50 keys: load",
+            "50 keys: all of them in pages of 10,000",
+            "50 keys: etcdctl snapshot save",
+            "50 keys: restart to first linearizable read",
+            "50 keys: the same after kill -9",
+            "all clients served after kill -9");
+    assertThat(results.at("/cases/5/figures/seconds/etcd/median").asDouble()).isPositive();
     assertThat(results.at("/systems/0/version").asText()).startsWith("etcd 3.");
-    assertThat(results.at("/systems/1/version").asText()).startsWith("Kvorum ");
   }
 
   @Test
-  void aSystemThatFailsLeavesTheResultsOfTheOthers() throws Exception {
-    JsonNode results = compare(1, "--systems=broken=false,etcd", "--members=1", "--cases=put");
+  void aSystemThatFailsLeavesTheResultsOfTheOthers(@TempDir Path programs) throws Exception {
+    // It prints its version as Kvorum does, and serves nothing.
+    Path broken = programs.resolve("broken");
+    Files.writeString(
+        broken, "#!/bin/sh\nprintf 'etcd Version: 3\\nKvorum Version: 1\\n'; exit 1\n");
+    assertThat(broken.toFile().setExecutable(true)).isTrue();
+    JsonNode results =
+        compare(1, "--systems=broken=" + broken + ",etcd", "--members=1", "--cases=put");
+    assertThat(results.at("/systems/0/version").asText()).isEqualTo("Kvorum 1");
     assertThat(results.at("/failures/0").asText())
         .startsWith("broken, members: 1: requests: a member exited with code 1");
     assertThat(results.at("/cases/0/figures").get("req/s").get("etcd").get("rounds")).hasSize(1);
@@ -137,9 +135,10 @@ class CompareCommandIT {
 
   @Test
   void threeMembersLoseOneAndGainOne() throws Exception {
-    JsonNode results = compare(SYSTEMS, "--cases=catch-up,failover");
+    JsonNode results = compare(SYSTEMS, "--cases=join,failover");
 
     assertThat(names(results))
-        .containsExactly("fourth member caught up", "failover after kill -9 of the leader");
+        .containsExactly(
+            "50 keys: load", "fourth member caught up", "failover after kill -9 of the leader");
   }
 }

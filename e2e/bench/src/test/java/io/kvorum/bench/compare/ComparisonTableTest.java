@@ -5,13 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.testkit.Golden;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ComparisonTableTest {
 
   private static final BenchCase PUT = new BenchCase(3, "put c100");
   private static final BenchCase SMALL = new BenchCase(1, "put c100");
-  private static final BenchCase START = new BenchCase(1, StartScenario.NAME);
+  private static final BenchCase START = new BenchCase(1, "fresh start to first put");
   private static final BenchCase AT_REST = new BenchCase(1, "range-l c1000");
   private static final BenchCase AFTER_PUTS = new BenchCase(1, "range-l after puts c1000");
 
@@ -36,17 +37,22 @@ class ComparisonTableTest {
     return results;
   }
 
-  private static ComparisonResults.Measurement requests(double rate) {
-    return new ComparisonResults.Measurement()
-        .with(BenchMetric.RATE, rate)
-        .with(BenchMetric.P99, 30_000 / rate)
-        .with(BenchMetric.CPU, 800 / rate)
-        .with(BenchMetric.RESIDENT, 120)
-        .with(BenchMetric.FAILED, 0);
+  private static Map<BenchMetric, Double> requests(double rate) {
+    return Map.of(
+        BenchMetric.RATE,
+        rate,
+        BenchMetric.P99,
+        30_000 / rate,
+        BenchMetric.CPU,
+        800 / rate,
+        BenchMetric.RESIDENT,
+        120.0,
+        BenchMetric.FAILED,
+        0.0);
   }
 
-  private static ComparisonResults.Measurement seconds(double seconds) {
-    return new ComparisonResults.Measurement().with(BenchMetric.SECONDS, seconds);
+  private static Map<BenchMetric, Double> seconds(double seconds) {
+    return Map.of(BenchMetric.SECONDS, seconds);
   }
 
   @Test

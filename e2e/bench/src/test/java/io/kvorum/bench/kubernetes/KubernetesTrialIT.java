@@ -12,6 +12,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,79 +24,62 @@ class KubernetesTrialIT {
 
   private static final int NODES = 130;
   private static final long PATIENCE_SECONDS = 120;
+  private static final ObjectPopulation population = new ObjectPopulation();
 
-  @TempDir Path folder;
+  @TempDir private static Path sharedFolder;
+  @AutoClose private static BenchCluster cluster;
 
-  private BenchCluster start() {
+  @BeforeAll
+  static void start() {
     Program.needs("etcd");
     LibraryLogging.quiet();
-    return new BenchCluster(SystemUnderTest.parse("etcd"), 1, folder, 1L << 30);
+    cluster = new BenchCluster(SystemUnderTest.parse("etcd"), 1, sharedFolder);
+    try (Connections connections = cluster.connectToLeader(1)) {
+      population.add(NODES, connections);
+    }
   }
 
-  private static TrialResult trial(BenchCluster cluster, ObjectPopulation population) {
+  private static TrialResult trial() {
     var plan = new TrialPlan(NODES, Duration.ofSeconds(1), Duration.ofSeconds(PATIENCE_SECONDS));
     try (Connections connections = cluster.connectToLeader(1)) {
       return new KubernetesTrial(plan, connections, population).run();
     }
   }
 
-  private static ObjectPopulation populate(BenchCluster cluster) {
-    var population = new ObjectPopulation();
+  @Test
+  void listGetsEveryPodOnce_andTrialsMakeTheModelsWritesAndOneCompactionEach() throws Exception {
     try (Connections connections = cluster.connectToLeader(1)) {
-      population.add(NODES, connections);
-    }
-    return population;
-  }
-
-  @Test
-  void trialsMakeTheModelsWritesAndOneCompactionEach() {
-    try (BenchCluster cluster = start()) {
-      ObjectPopulation population = populate(cluster);
-      for (int round = 0; round < 2; round++) {
-        // A stale revision costs another attempt, not a failure.
-        population.lease(0).storedAt(1);
-        long before = cluster.compact(0);
-
-        TrialResult result = trial(cluster, population);
-
-        // 13 renewals, a node status, six writes of Pods and five events.
-        assertThat(result.writes().due()).isEqualTo(25);
-        assertThat(result.writes().answered()).isEqualTo(25);
-        // The compactor of the second trial loses its first claim.
-        assertThat(cluster.compact(0) - before).isEqualTo(25 + 2 - round);
-        assertThat(result.compactions()).isOne();
-        assertThat(result.failures()).isEmpty();
-        assertThat(result.faults()).isEmpty();
-      }
-    }
-  }
-
-  @Test
-  void listGetsEveryPodOfItsNamespaceOnce() throws Exception {
-    try (BenchCluster cluster = start();
-        Connections connections = cluster.connectToLeader(1)) {
-      var _ = populate(cluster);
-
       var pods = new ApiServerClient(connections, 0).listPods(1, 3);
-
       // 780 Pods in 100 namespaces.
       assertThat(pods.get(PATIENCE_SECONDS, TimeUnit.SECONDS)).isEqualTo(8);
+    }
+    for (int round = 0; round < 2; round++) {
+      // A stale revision costs another attempt, not a failure.
+      population.lease(0).storedAt(1);
+      long before = cluster.compact(0);
+
+      TrialResult result = trial();
+
+      // 13 renewals, a node status, six writes of Pods and five events.
+      assertThat(result.writes().due()).isEqualTo(25);
+      assertThat(result.writes().answered()).isEqualTo(25);
+      // The compactor of the second trial loses its first claim.
+      assertThat(cluster.compact(0) - before).isEqualTo(25 + 2 - round);
+      assertThat(result.compactions()).isOne();
+      assertThat(result.failures()).isEmpty();
+      assertThat(result.faults()).isEmpty();
     }
   }
 
   @Test
   void storeWithKeysIsRefused() {
     var run = new KubernetesRun(NODES, false, Duration.ZERO, Duration.ofSeconds(1));
-    try (BenchCluster cluster = start()) {
-      assertThatThrownBy(() -> run.onEndpoints(cluster.endpoints(), cluster.security()))
-          .hasMessageContaining("needs an empty store");
-    }
+    assertThatThrownBy(() -> run.onEndpoints(cluster.endpoints(), cluster.security()))
+        .hasMessageContaining("needs an empty store");
   }
 
   @Test
-  void runStartsThreeMembersAndReportsTheirTrial() {
-    Program.needs("etcd");
-    LibraryLogging.quiet();
+  void runStartsThreeMembersAndReportsTheirTrial(@TempDir Path folder) {
     var run = new KubernetesRun(10, false, Duration.ZERO, Duration.ofMillis(200));
 
     KubernetesTable table = run.onSystems(List.of(SystemUnderTest.parse("etcd")), folder);
