@@ -12,9 +12,6 @@
   <modules>
     <module>e2e/testkit</module>
     <module>node/proto</module>
-    <!-- Tests start in this order: the checks, which tell soonest, and the suite, which takes longest. -->
-    <module>e2e/checks</module>
-    <module>e2e/suite</module>
     <module>node/core</module>
     <module>node/net</module>
     <module>node/runtime</module>
@@ -32,11 +29,15 @@
     <module>packaging/deb</module>
     <module>packaging/images</module>
     <module>packaging/launcher</module>
+    <module>packaging/dist</module>
+    <module>e2e/checks</module>
+    <module>e2e/suite</module>
   </modules>
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
+    <maven.build.timestamp.format>yyyy-MM-dd'T'HH:mm:ss.SSS'Z'</maven.build.timestamp.format>
     <maven.compiler.release>25</maven.compiler.release>
 
     <!-- Libraries -->
@@ -78,6 +79,7 @@
     <xz.version>1.12</xz.version>
 
     <!-- Maven plugins -->
+    <exec-plugin.version>3.6.4</exec-plugin.version>
     <google-java-format.version>2.0.0</google-java-format.version>
     <jdeb.version>1.14</jdeb.version>
     <maven-clean.version>3.5.0</maven-clean.version>
@@ -97,6 +99,22 @@
     <test.jvm.compilers>-XX:TieredStopAtLevel=1</test.jvm.compilers>
     <!-- How many of a module's test classes run at a time. -->
     <test.threads>1</test.threads>
+    <!-- The tags of the *IT classes that `mvn verify` runs, as a JUnit tag expression. -->
+    <it.tags>smoke</it.tags>
+    <!-- Whether to leave out the *Test classes. -->
+    <unit.skip>${skipTests}</unit.skip>
+    <skipTests>false</skipTests>
+    <!-- -Dtest and -Dit.test may name classes of another module. -->
+    <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+    <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
+    <test.junit.parameters>
+      junit.jupiter.execution.parallel.enabled = true
+      junit.jupiter.execution.parallel.mode.classes.default = concurrent
+      junit.jupiter.execution.parallel.config.executor-service = worker_thread_pool
+      junit.jupiter.execution.parallel.config.strategy = fixed
+      junit.jupiter.execution.parallel.config.fixed.parallelism = ${test.threads}
+      junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$OrderAnnotation
+    </test.junit.parameters>
     <!-- The native code of this machine in the jars of libraries; elsewhere they find it themselves. -->
     <native.code>none</native.code>
     <native.platform>linux-x86_64</native.platform>
@@ -381,19 +399,13 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${maven-surefire.version}</version>
           <configuration>
+            <skipTests>${unit.skip}</skipTests>
             <argLine>${test.jvm.flags}</argLine>
             <runOrder>alphabetical</runOrder>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <trimStackTrace>false</trimStackTrace>
             <properties>
-              <configurationParameters>
-                junit.jupiter.execution.parallel.enabled = true
-                junit.jupiter.execution.parallel.mode.classes.default = concurrent
-                junit.jupiter.execution.parallel.config.executor-service = worker_thread_pool
-                junit.jupiter.execution.parallel.config.strategy = fixed
-                junit.jupiter.execution.parallel.config.fixed.parallelism = ${test.threads}
-                junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$OrderAnnotation
-              </configurationParameters>
+              <configurationParameters>${test.junit.parameters}</configurationParameters>
             </properties>
             <environmentVariables>
               <!-- Under the locale of a fresh machine, C, Java garbles the arguments that it gives to programs. -->
@@ -401,8 +413,40 @@
             </environmentVariables>
             <systemPropertyVariables>
               <kvorum.root>${maven.multiModuleProjectDirectory}</kvorum.root>
+              <kvorum.unit>true</kvorum.unit>
             </systemPropertyVariables>
           </configuration>
+        </plugin>
+        <plugin>
+          <artifactId>maven-failsafe-plugin</artifactId>
+          <version>${maven-surefire.version}</version>
+          <configuration>
+            <groups>${it.tags}</groups>
+            <classesDirectory>${project.build.outputDirectory}</classesDirectory>
+            <argLine>${test.jvm.flags}</argLine>
+            <runOrder>alphabetical</runOrder>
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
+            <trimStackTrace>false</trimStackTrace>
+            <properties>
+              <configurationParameters>${test.junit.parameters}</configurationParameters>
+            </properties>
+            <environmentVariables>
+              <LC_ALL>C.UTF-8</LC_ALL>
+              <JAVA_HOME>${java.home}</JAVA_HOME>
+              <KVORUM_BUILD>skip</KVORUM_BUILD>
+            </environmentVariables>
+            <systemPropertyVariables>
+              <kvorum.root>${maven.multiModuleProjectDirectory}</kvorum.root>
+            </systemPropertyVariables>
+          </configuration>
+          <executions>
+            <execution>
+              <goals>
+                <goal>integration-test</goal>
+                <goal>verify</goal>
+              </goals>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
@@ -454,6 +498,9 @@
         <configuration>
           <skip>true</skip>
         </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-failsafe-plugin</artifactId>
       </plugin>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
@@ -525,7 +572,7 @@
         <native.platform>linux-aarch_64</native.platform>
       </properties>
     </profile>
-    <!-- The format check, and the class paths that e2e/checks reads. -Dquick leaves them out, for who only wants to run the programs. -->
+    <!-- The format check, the lint, Error Prone and NullAway. A warning is an error. -Dquick leaves them out. -->
     <profile>
       <id>checks</id>
       <activation>
@@ -533,22 +580,34 @@
           <name>!quick</name>
         </property>
       </activation>
+      <properties>
+        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
+      </properties>
       <build>
         <plugins>
           <plugin>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>test-classpath</id>
-                <phase>package</phase>
-                <goals>
-                  <goal>build-classpath</goal>
-                </goals>
-                <configuration>
-                  <outputFile>${project.build.directory}/test.classpath</outputFile>
-                </configuration>
-              </execution>
-            </executions>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>-Xlint:all,-processing,-serial,-classfile</arg>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</arg>
+              </compilerArgs>
+              <annotationProcessorPaths combine.children="append">
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
           </plugin>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>

@@ -46,10 +46,8 @@ sim_flags=(-XX:+UseSerialGC)
 bench_flags=(-XX:+UseSerialGC)
 images_flags=(-XX:+UseSerialGC)
 launcher_flags=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1)
-# A build ends before C2 pays off. The last line silences warnings and colour codes from Maven's own libraries.
-maven_flags=(-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=200m -XX:+UseParallelGC -Xmn400m -XX:MetaspaceSize=400m
-  -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote
-  --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED -Djansi.noreset=true)
+# Silences warnings and colour codes from Maven's own libraries. .mvn/jvm.config has the flags that every JDK knows.
+maven_flags=(--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED -Djansi.noreset=true)
 
 # java_arguments FOLDER PROGRAM [JVM FLAG...]: sets `arguments` to the JVM's arguments for a program.
 #

@@ -10,17 +10,19 @@ permissions:
 jobs:
   gate:
     runs-on: ubuntu-24.04
-    # The tests install Debian's packages, and some need root.
+    # The tests unpack Debian's packages, and some need root.
     container:
       image: debian:12
       options: --privileged --init
-    timeout-minutes: 90
+    timeout-minutes: 60
     steps:
       - run: apt-get update -q && apt-get install -qy --no-install-recommends ca-certificates git
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4
         with: {distribution: temurin, java-version: "25", cache: maven}
+      - uses: actions/setup-go@v5
+        with: {go-version-file: e2e/suite/src/test/go/go.mod}
       - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4
-        with: {name: reports, path: "**/target/surefire-reports"}
+        with: {name: reports, path: "**/target/*-reports"}

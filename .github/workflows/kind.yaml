@@ -30,5 +30,5 @@ jobs:
         with:
           name: reports
           path: |
-            e2e/suite/target/surefire-reports
+            e2e/suite/target/failsafe-reports
             kind-logs

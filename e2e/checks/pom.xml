@@ -12,28 +12,20 @@
   <artifactId>checks</artifactId>
   <name>Kvorum e2e: checks</name>
 
-  <properties>
-    <test.threads>2</test.threads>
-    <!-- Error Prone reads the compiler's internals. The optimising compiler pays for what is hottest alone. -->
-    <test.jvm.compilers>
-      @${maven.multiModuleProjectDirectory}/.mvn/jvm.config -Xmn300m
-      -XX:Tier4InvocationThreshold=100000 -XX:Tier4MinInvocationThreshold=12000 -XX:Tier4CompileThreshold=300000
-      -XX:MaxInlineLevel=5 -XX:FreqInlineSize=80 -XX:InlineSmallCode=600
-    </test.jvm.compilers>
-  </properties>
-
   <dependencies>
+    <!-- LayersTest reads the classes of all modules, so they are built first. -->
     <dependency>
-      <groupId>com.google.errorprone</groupId>
-      <artifactId>error_prone_core</artifactId>
-      <version>${errorprone.version}</version>
+      <groupId>io.kvorum</groupId>
+      <artifactId>dist</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
       <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.uber.nullaway</groupId>
-      <artifactId>nullaway</artifactId>
-      <version>${nullaway.version}</version>
-      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>

@@ -218,8 +218,8 @@ release_sboms() {
 # The tests that read this input also write it. CI=true makes them fail instead of being skipped.
 release_test_input() {
   step 'the test input for later versions'
-  CI=true KVORUM_BUILD=skip quiet_maven test -Dquick -pl operator,e2e/suite -am -Dtest=KeptDataIT,KeptPodsTest \
-    -Dsurefire.failIfNoSpecifiedTests=false -Drelease.keep="$work/$version"
+  CI=true quiet_maven verify -Dquick -pl e2e/suite -am -Dtest=KeptPodsTest -Dit.test=KeptDataIT -Dit.tags=store \
+    -Drelease.keep="$work/$version"
   pack "test-input-$version.tar.gz" "$version"
 }
 

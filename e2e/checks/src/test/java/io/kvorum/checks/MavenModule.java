@@ -33,6 +33,9 @@ record MavenModule(String name) {
 
   /// Its Java files, those of tests included.
   List<Path> sources() {
+    if (!Files.isDirectory(folder().resolve("src"))) {
+      return List.of();
+    }
     try (Stream<Path> files = Files.walk(folder().resolve("src"))) {
       return files.filter(file -> file.toString().endsWith(".java")).sorted().toList();
     } catch (IOException e) {
@@ -47,18 +50,9 @@ record MavenModule(String name) {
 
   /// The folder of its compiled classes, without those of tests.
   Path classes() {
-    return built("classes");
-  }
-
-  /// The class path that its code and its tests are compiled against.
-  String libraries() {
-    return read(built("test.classpath"));
-  }
-
-  private Path built(String what) {
-    Path path = folder().resolve("target").resolve(what);
-    assertThat(path).as("what ./kvorum test builds first").exists();
-    return path;
+    Path classes = folder().resolve("target/classes");
+    assertThat(classes).as("the classes of %s; build the whole project first", name).exists();
+    return classes;
   }
 
   private Path folder() {

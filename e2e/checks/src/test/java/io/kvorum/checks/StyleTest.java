@@ -95,6 +95,16 @@ final class StyleTest {
     assertThat(found).isEmpty();
   }
 
+  /// Without a tag, no command would run the class.
+  @Test
+  void everyIntegrationTest_hasATag() {
+    var tag = Pattern.compile("\n@Tag\\(\"(smoke|store|tools|kubernetes|packaging|soak)\"\\)");
+    assertThat(sources())
+        .filteredOn(file -> file.toString().endsWith("IT.java"))
+        .isNotEmpty()
+        .allMatch(file -> tag.matcher(read(file)).find());
+  }
+
   /// A search for a class name finds one class.
   @Test
   void classNames_areUnique() {

@@ -2,14 +2,11 @@ package io.kvorum.testkit;
 
 import java.util.Locale;
 
-/// How thorough a test run is, set by `-Deffort`. A longer run uses more seeds, time and data, and
-/// adds the cases that need Go.
+/// How thorough a test run is, set by `-Deffort`.
 public enum Effort {
-  /// `./kvorum test`: each case once, or with a few fixed seeds.
+  /// The gate: each case once, or with a few fixed seeds.
   GATE,
-  /// `./kvorum test --long`: more iterations, still with fixed seeds.
-  LONG,
-  /// `./kvorum test --soak`: like `LONG`, plus new random seeds.
+  /// `./kvorum test --soak`: more iterations and data, and fresh seeds.
   SOAK;
 
   private static final Effort WANTED =
@@ -21,7 +18,7 @@ public enum Effort {
   }
 
   /// Chooses a number of rounds, keys or seconds for this run's effort.
-  public static int choose(int gate, int longer) {
-    return WANTED == GATE ? gate : longer;
+  public static int choose(int gate, int soak) {
+    return WANTED == GATE ? gate : soak;
   }
 }

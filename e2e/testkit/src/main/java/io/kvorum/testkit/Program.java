@@ -112,6 +112,10 @@ public final class Program implements AutoCloseable {
     ///
     /// If the program is not installed, the test is skipped. With `CI=true` it fails instead.
     public Program start() {
+      // A class that is named by hand may start programs under any runner.
+      if (Boolean.getBoolean("kvorum.unit") && System.getProperty("test") == null) {
+        throw new AssertionError("only a class named *IT may start a program: " + command);
+      }
       needs(command.getFirst());
       var words = new ArrayList<>(List.of("env", "--default-signal=HUP,INT,QUIT", "--"));
       words.addAll(command);
@@ -199,6 +203,20 @@ public final class Program implements AutoCloseable {
     return command(ProjectRoot.find().resolve("kvorum").toString())
         .with(arguments)
         .environment("KVORUM_BUILD", "skip");
+  }
+
+  /// The program of the module under test, with the shipped JVM flags but no start-up cache. Maven
+  /// assembles the launcher's programs only after the modules' own tests.
+  public static Launch ofThisModule(String name) {
+    String script =
+        """
+        root=$1; . "$root/packaging/programs.sh"
+        [ -s "$2/$3.classpath" ] || { printf "classes:lib/*" >"$2/$3.$$" && mv "$2/$3.$$" "$2/$3.classpath"; }
+        JAVA_HOME=$4 run "$2" "$3" -- "${@:5}"
+        """;
+    String target = Path.of("target").toAbsolutePath().toString();
+    return command("bash", "-c", script, name, ProjectRoot.find().toString(), target, name)
+        .with(System.getProperty("java.home"));
   }
 
   /// The `java` that runs this test.

@@ -10,8 +10,8 @@ import org.opentest4j.TestAbortedException;
 /// run, so that results are reproducible. Only [Effort#SOAK] adds random ones.
 public final class Seeds {
 
-  /// A long run multiplies the number of seeds by this.
-  private static final int LONG_FACTOR = 5;
+  /// A soak multiplies the number of seeds by this.
+  private static final int SOAK_FACTOR = 5;
 
   /// A run that depends only on its random numbers.
   @FunctionalInterface
@@ -27,8 +27,8 @@ public final class Seeds {
 
   private Seeds() {}
 
-  /// Runs seeds 1 to `count`, and more of them in a long run; the first failure is reported with
-  /// the seed that replays it.
+  /// Runs seeds 1 to `count`, and more of them in a soak; the first failure is reported with the
+  /// seed that replays it.
   public static void forEach(int count, Run run) {
     forEachSeed(count, (_, random) -> run.with(random));
   }
@@ -40,7 +40,7 @@ public final class Seeds {
       runOne(only, run);
       return;
     }
-    int wanted = Integer.getInteger("seeds", Effort.choose(count, count * LONG_FACTOR));
+    int wanted = Integer.getInteger("seeds", Effort.choose(count, count * SOAK_FACTOR));
     for (long seed = 1; seed <= wanted; seed++) {
       runOne(seed, run);
     }

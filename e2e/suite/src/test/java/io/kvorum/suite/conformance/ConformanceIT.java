@@ -31,8 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// docs/use/compatibility.md lists the intended differences. Any other difference fails the test,
 /// which prints the shortest sequence that reproduces it.
 ///
-/// `./kvorum conformance 5000` searches longer. Sequences that once failed are kept in
-/// `conformance/*.txt`.
+/// `-Dseeds=5000` searches longer. Sequences that once failed are kept in `conformance/*.txt`.
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 @Tag("store")
 final class ConformanceIT {

@@ -53,8 +53,8 @@ abstract class StockClientScenarios {
         try (var writers = FreshKeyWriters.start(client, "r" + round + "/", Duration.ZERO)) {
           writers.awaitWrites(WRITES_AROUND);
           boolean leader = round % 2 == 0;
-          List<String> told =
-              remove(leader ? cluster.leader() : cluster.follower(), cluster, client);
+          MemberProcess leaving = leader ? cluster.leader() : cluster.follower();
+          List<String> told = remove(leaving, cluster, client);
           writers.awaitWrites(WRITES_AROUND);
           tallies.add(writers.finish(cluster.endpoints().getFirst()));
           errors.addAll(told);
@@ -65,6 +65,9 @@ abstract class StockClientScenarios {
               leader ? "the leader" : "a follower",
               tallies.getLast(),
               told);
+          if (tallies.getLast().failed() > 0) {
+            System.out.println(leaving.program().errors() + cluster.lastWords());
+          }
         }
       }
     }

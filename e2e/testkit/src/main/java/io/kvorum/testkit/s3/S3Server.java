@@ -60,29 +60,6 @@ public final class S3Server implements AutoCloseable {
     serve(HttpServer.create(), PORT);
   }
 
-  /// Runs a server with the bucket `backups` until it is stopped.
-  ///
-  /// The arguments are a folder and, for a strict and faulty server, the share of calls that fail.
-  public static void main(String[] arguments) throws Exception {
-    if (arguments.length == 0 || arguments.length > 2) {
-      System.err.println("Usage: S3Server FOLDER [FAILING_SHARE]");
-      return;
-    }
-    Path folder = Path.of(arguments[0]).toAbsolutePath();
-    var server = new S3Server(folder);
-    if (arguments.length == 2) {
-      server.filter().strict(true);
-      server.filter().fail(Double.parseDouble(arguments[1]), 1);
-    }
-    var certificates = new Certificates(folder);
-    System.out.println("s3://backups is in " + server.createBucket("backups"));
-    CREDENTIALS.forEach((name, value) -> System.out.println("export " + name + "=" + value));
-    System.out.println("--s3-endpoint " + server.endpoint());
-    System.out.printf(
-        "--s3-endpoint %s --s3-cacert %s%n",
-        server.serveTls(certificates), certificates.file("ca.crt"));
-  }
-
   /// Returns the URL without TLS.
   public String endpoint() {
     return "http://" + address + ":" + PORT;

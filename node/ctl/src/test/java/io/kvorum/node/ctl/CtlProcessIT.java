@@ -38,7 +38,7 @@ final class CtlProcessIT {
 
   /// The client as users start it.
   private Program.Launch ctl(String... words) {
-    return Program.kvorum("ctl")
+    return Program.ofThisModule("ctl")
         .with(words)
         .environment("LC_ALL", "C")
         .environment("ETCDCTL_ENDPOINTS", server.endpoint())
@@ -71,7 +71,6 @@ final class CtlProcessIT {
     Program.Result put =
         Program.command("sh", "-c", command)
             .patient()
-            .environment("KVORUM_BUILD", "skip")
             .environment("ETCDCTL_ENDPOINTS", server.endpoint())
             .environment("LC_ALL", "C")
             .run(BOUND);
@@ -94,7 +93,6 @@ final class CtlProcessIT {
     String command = String.join(" ", quoted(ctl("get", "big", "--prefix").words()));
     Program.Result result =
         Program.command("bash", "-c", command + " | head -c 5; echo \" ${PIPESTATUS[0]}\"")
-            .environment("KVORUM_BUILD", "skip")
             .environment("ETCDCTL_ENDPOINTS", server.endpoint())
             .environment("ETCDCTL_COMMAND_TIMEOUT", PATIENCE)
             .run(BOUND);

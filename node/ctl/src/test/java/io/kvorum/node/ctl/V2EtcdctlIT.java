@@ -211,7 +211,7 @@ final class V2EtcdctlIT {
             "exec-watch -r w -- sh -c env~|~grep~ETCD_WATCH~|~sort")) {
       try (Program watch = stock(endpoint).with(words(line).toArray(String[]::new)).start();
           Program mine =
-              Program.kvorum("ctl")
+              Program.ofThisModule("ctl")
                   .with("--endpoints", "http://" + endpoint)
                   .with(words(line).toArray(String[]::new))
                   .environment("ETCDCTL_API", "2")

@@ -339,7 +339,7 @@ final class ProcessIT {
   }
 
   private static Program.Launch node(String... flags) {
-    return Program.kvorum("node").with(flags);
+    return Program.ofThisModule("node").with(flags);
   }
 
   private static Program.Launch java(List<String> options, Class<?> main, List<String> flags) {

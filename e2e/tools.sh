@@ -1,0 +1,52 @@
+# Gets the programs that tests need and that the machine lacks. They are unpacked into a cache, so nothing is installed and
+# no root is needed. Sourced by test.sh.
+
+tool_cache=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/kvorum/tools
+# Debian has dnsmasq in /usr/sbin, which is not on every PATH.
+export PATH=$PATH:/usr/sbin:$tool_cache/debian/usr/bin:$tool_cache/debian/usr/sbin:$tool_cache/debian/bin:$tool_cache/go/bin
+
+# Programs as command:Debian package.
+smoke_tools=(etcdctl:etcd-client)
+all_tools=("${smoke_tools[@]}" etcd:etcd-server curl:curl openssl:openssl dnsmasq:dnsmasq-base ps:procps setpriv:util-linux
+  script:bsdutils runc:runc prometheus:prometheus promtool:prometheus git:git)
+
+# get_tools COMMAND:PACKAGE...: a program that cannot be had is named, and its tests are skipped later.
+get_tools() {
+  local tool packages=() libraries
+  for tool in "$@"; do
+    command -v "${tool%%:*}" >/dev/null || packages+=("${tool##*:}")
+  done
+  if [ ${#packages[@]} -gt 0 ]; then
+    printf "kvorum: unpacking Debian's %s into %s\n" "${packages[*]}" "$tool_cache" >&2
+    mkdir -p "$tool_cache"
+    unpack_debian "${packages[@]}" >"$tool_cache/debian.log" 2>&1 </dev/null \
+      || printf 'kvorum: that failed (%s); install these packages yourself\n' "$(tail -n 1 "$tool_cache/debian.log")" >&2
+  fi
+  for libraries in "$tool_cache"/debian/{,usr/}lib/*-linux-gnu; do
+    [ ! -d "$libraries" ] || export LD_LIBRARY_PATH=${LD_LIBRARY_PATH:+$LD_LIBRARY_PATH:}$libraries
+  done
+}
+
+# apt verifies the packages, and adds those that they need and the machine lacks.
+unpack_debian() {
+  local work=$tool_cache/apt file
+  local apt=(apt-get -q -o Dir::State::Lists="$work/lists" -o Dir::Cache="$work" -o Debug::NoLocking=1 -o APT::Sandbox::User=root)
+  mkdir -p "$work"/{lists,archives}/partial
+  "${apt[@]}" update && "${apt[@]}" install -y --download-only --no-install-recommends "$@" || return
+  for file in "$work"/archives/*.deb; do
+    dpkg-deb -x "$file" "$tool_cache/debian" || return
+  done
+  rm -r "$work"
+}
+
+# Debian's Go is too old for etcd's client.
+get_go() {
+  local conda
+  ! command -v go >/dev/null || return 0
+  if conda=$(command -v micromamba || command -v mamba || command -v conda); then
+    printf "kvorum: unpacking conda-forge's Go into %s\n" "$tool_cache" >&2
+    CONDA_PKGS_DIRS=$tool_cache/conda "$conda" create -qy -p "$tool_cache/go" --override-channels -c conda-forge 'go-nocgo>=1.26' >&2 \
+      && return
+  fi
+  printf "kvorum: the tests with etcd's Go client need Go 1.26 or later on the PATH; see https://go.dev/dl\n" >&2
+}
