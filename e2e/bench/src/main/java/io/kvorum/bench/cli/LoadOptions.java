@@ -106,7 +106,7 @@ final class LoadOptions {
     try (Connections open = connect(endpoints)) {
       var load = new Load(open.loop(), plan, workload.on(open));
       LoadResult outcome;
-      try (var _ = ProgressLine.show(showsProgress(), load, plan)) {
+      try (var _ = ProgressLine.show(showsProgress(), load::answered, "requests", plan)) {
         outcome = load.run();
       }
       output.print(() -> LoadReport.text(outcome), () -> LoadReport.json(outcome));

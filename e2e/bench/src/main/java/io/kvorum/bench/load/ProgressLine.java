@@ -30,10 +30,6 @@ public final class ProgressLine implements AutoCloseable {
     this.plan = plan;
   }
 
-  public static ProgressLine show(boolean shown, Load load, LoadPlan plan) {
-    return show(shown, load::answered, "requests", plan);
-  }
-
   /// Starts reporting progress, if `shown`.
   ///
   /// @param done the number of requests answered, or events delivered, so far

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -59,6 +60,7 @@ final class ConformanceIT {
   @AutoClose private static Contestant etcd;
   @AutoClose private static Contestant kvorum;
   private static KnownDifferences known;
+  private static final ExcuseCounts counts = new ExcuseCounts();
 
   /// A member and the connection to it.
   private record Contestant(Product product, MemberCluster member, Server server)
@@ -124,7 +126,6 @@ final class ConformanceIT {
   @Test
   void generatedSequences() throws IOException {
     var coverage = new Coverage();
-    var counts = new ExcuseCounts();
     Seeds.forEach(
         SEEDS,
         random -> {
@@ -132,23 +133,24 @@ final class ConformanceIT {
           verdict.agreed().forEach(coverage::add);
           counts.add(verdict);
         });
-    System.out.print(counts);
     if (Long.getLong("seed") == null) {
-      Files.writeString(COVERAGE, counts.toString() + coverage);
-      assertThat(counts.excess()).as("%s", counts).isEmpty();
+      Files.writeString(COVERAGE, coverage.toString());
       assertThat(coverage.missing()).as("options that were never compared").isEqualTo(NEVER_TRIED);
     }
   }
 
   @Test
   void generatedSequences_throughAProxy() {
-    var counts = new ExcuseCounts();
     try (Contestant proxied = Contestant.start(Product.KVORUM, true)) {
       Seeds.forEach(
           PROXIED_SEEDS,
           random -> counts.add(requireSame(new Generator(random).sequence(), proxied)));
     }
-    System.out.print("through a proxy, " + counts);
+  }
+
+  @AfterAll
+  static void fewStepsAreExcused() {
+    System.out.print(counts);
     if (Long.getLong("seed") == null) {
       assertThat(counts.excess()).as("%s", counts).isEmpty();
     }

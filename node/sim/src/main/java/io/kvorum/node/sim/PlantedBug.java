@@ -43,7 +43,7 @@ public enum PlantedBug {
   /// A commit that waited goes to all followers, also to those that lack the entries.
   TELLS_ALL_OF_HELD_COMMIT,
 
-  /// A member that finds its log damaged deletes its state. Only a run that loses its quorum with
-  /// that member can show this.
-  DISCARDS_STATE_WITH_DAMAGED_LOG
+  /// A member that finds its log damaged loses its keys. Only a run that loses its quorum with that
+  /// member can show this.
+  LOSES_KEYS_WITH_DAMAGED_LOG
 }

@@ -147,8 +147,10 @@ final class SimulatedMachine {
     }
     simulation.timeline.add(id, "does not start:", damaged);
     broken = true;
-    if (simulation.bug == PlantedBug.DISCARDS_STATE_WITH_DAMAGED_LOG) {
-      store = new MemoryStore();
+    if (simulation.bug == PlantedBug.LOSES_KEYS_WITH_DAMAGED_LOG) {
+      var empty = new MemoryStore();
+      copyNumbers(store, empty);
+      store = empty;
     }
   }
 

@@ -15,8 +15,9 @@ final class Soak {
   /// A soak stops after this many violations. More would only repeat a frequent bug.
   private static final int MAX_VIOLATIONS = 5;
 
-  /// A repaired log excuses a cluster that stood still, so few runs may need one.
-  private static final double MAX_REPAIRED_SHARE = 0.05;
+  /// A repaired log excuses a cluster that stood still, so few runs may need one. About one in a
+  /// thousand does.
+  private static final double MAX_REPAIRED_SHARE = 0.01;
 
   /// A share of fewer seeds is chance.
   private static final int MIN_SEEDS_FOR_SHARE = 200;

@@ -110,9 +110,7 @@ class SimulationTest {
     }
     long repaired = runs.stream().filter(Simulation.Summary::repaired).count();
     System.out.printf("simulation: %d of %d seeds needed a repaired log%n", repaired, runs.size());
-    assertThat(repaired)
-        .as("seeds that needed a repaired log")
-        .isLessThanOrEqualTo(runs.size() / 20);
+    assertThat(Soak.areTooMany(repaired, runs.size())).as("too many repaired logs").isFalse();
     // A simulation in which nothing happens finds nothing.
     assertThat(mean(runs, Simulation.Summary::terms)).isGreaterThan(2);
     assertThat(mean(runs, Simulation.Summary::acknowledged)).isGreaterThan(20);
@@ -130,8 +128,8 @@ class SimulationTest {
   @Test
   void soak_failsIfManySeedsNeedARepairedLog() {
     assertThat(Soak.areTooMany(1, 1)).isFalse();
-    assertThat(Soak.areTooMany(50, 1_000)).isFalse();
-    assertThat(Soak.areTooMany(51, 1_000)).isTrue();
+    assertThat(Soak.areTooMany(10, 1_000)).isFalse();
+    assertThat(Soak.areTooMany(11, 1_000)).isTrue();
   }
 
   @Test
