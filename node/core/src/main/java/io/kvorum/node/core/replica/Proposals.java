@@ -175,7 +175,8 @@ final class Proposals {
   List<Caller> takeAskingFor(MembershipRequest change) {
     var callers = new ArrayList<Caller>();
     for (Waiting waiting : List.copyOf(own.values())) {
-      if (change.equals(waiting.change) && take(waiting.id) instanceof Caller caller) {
+      Caller caller = change.equals(waiting.change) ? take(waiting.id) : null;
+      if (caller != null) {
         callers.add(caller);
       }
     }

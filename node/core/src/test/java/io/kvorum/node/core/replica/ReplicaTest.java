@@ -151,7 +151,7 @@ final class ReplicaTest {
             MAX_PENDING_BYTES,
             100,
             1,
-            true,
+            false,
             10,
             Integer.MAX_VALUE);
     var start = new Replica.Start(cluster, 0, 1, attributes);
@@ -185,11 +185,6 @@ final class ReplicaTest {
   @Test
   void ownRemoval_isAnsweredWhenAPeerReportsIt() {
     Replica replica = replica(new Kept(), 1, 2, 3);
-    replica.connected(OTHER, true);
-    replica.connected(THIRD, true);
-    for (int tick = 0; tick <= 10; tick++) {
-      replica.tick();
-    }
     var removal = new MembershipRequest.Remove(new MemberId(1));
     replica.accept(new Request.ChangeMembership(ids.next(), removal, new Named("removal")));
     propose(replica, "put", 1, 0);

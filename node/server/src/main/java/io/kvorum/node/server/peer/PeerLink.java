@@ -111,11 +111,10 @@ final class PeerLink {
     return switch (message) {
       case PeerMessage.Consensus(Message consensus) ->
           consensus instanceof Message.Append ? bulk : control;
-      case PeerMessage.Forward _ -> bulk;
-      case PeerMessage.ForwardMembership _,
-          PeerMessage.NotProposed _,
-          PeerMessage.ChangeRefused _,
-          PeerMessage.SnapshotFailed _ ->
+      // These share their sequence numbers. The leader takes one that was overtaken for a
+      // duplicate, and its callers would time out.
+      case PeerMessage.Forward _, PeerMessage.ForwardMembership _ -> bulk;
+      case PeerMessage.NotProposed _, PeerMessage.ChangeRefused _, PeerMessage.SnapshotFailed _ ->
           control;
     };
   }
