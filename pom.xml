@@ -100,6 +100,8 @@
     <!-- The native code of this machine in the jars of libraries; elsewhere they find it themselves. -->
     <native.code>none</native.code>
     <native.platform>linux-x86_64</native.platform>
+    <!-- On Linux with glibc this is linux64: the jar for all 64-bit CPUs, a third of the size of the one for all systems. -->
+    <rocksdb.classifier/>
   </properties>
 
   <dependencyManagement>
@@ -237,6 +239,7 @@
         <groupId>org.rocksdb</groupId>
         <artifactId>rocksdbjni</artifactId>
         <version>${rocksdb.version}</version>
+        <classifier>${rocksdb.classifier}</classifier>
       </dependency>
       <dependency>
         <groupId>org.slf4j</groupId>
@@ -507,6 +510,7 @@
       </activation>
       <properties>
         <native.code>**/librocksdbjni-linux64.so,**/*_x86_64.so,**/libamazon*.so</native.code>
+        <rocksdb.classifier>linux64</rocksdb.classifier>
       </properties>
     </profile>
     <profile>
@@ -522,6 +526,7 @@
       </activation>
       <properties>
         <native.code>**/librocksdbjni-linux-aarch64.so,**/*_aarch_64.so,**/libamazon*.so</native.code>
+        <rocksdb.classifier>linux64</rocksdb.classifier>
         <native.platform>linux-aarch_64</native.platform>
       </properties>
     </profile>

@@ -20,6 +20,7 @@
     <dependency>
       <groupId>org.rocksdb</groupId>
       <artifactId>rocksdbjni</artifactId>
+      <classifier>${rocksdb.classifier}</classifier>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -8,9 +8,6 @@ enum Platform {
   AMD64("amd64", "x86_64-linux-gnu", "lib64/ld-linux-x86-64.so.2", "linux64", "x86_64"),
   ARM64("aarch64", "aarch64-linux-gnu", "lib/ld-linux-aarch64.so.1", "linux-aarch64", "aarch_64");
 
-  /// A native library of the member, in the jar whose name matches the glob `jar`.
-  record NativeLibrary(String jar, String entry) {}
-
   private final String javaName;
   private final String triplet;
   private final String loader;
@@ -40,15 +37,17 @@ enum Platform {
     return loader;
   }
 
-  List<NativeLibrary> nativeLibraries() {
+  /// The name of a jar, or of its counterpart if it is made for another platform.
+  String variantOf(String jar) {
+    return jar.replaceFirst("-linux-\\w+\\.jar$", "-linux-" + mavenName + ".jar");
+  }
+
+  /// The member's native libraries, as entries of its jars.
+  List<String> nativeLibraries() {
     return List.of(
-        new NativeLibrary("rocksdbjni-*.jar", "librocksdbjni-" + rocksName + ".so"),
-        new NativeLibrary(
-            "netty-transport-native-epoll-*-linux-" + mavenName + ".jar",
-            "META-INF/native/libnetty_transport_native_epoll_" + mavenName + ".so"),
-        new NativeLibrary(
-            "AmazonCorrettoCryptoProvider-*-linux-" + mavenName + ".jar",
-            "com/amazon/corretto/crypto/provider/libamazonCorrettoCryptoProvider.so"));
+        "librocksdbjni-" + rocksName + ".so",
+        "META-INF/native/libnetty_transport_native_epoll_" + mavenName + ".so",
+        "com/amazon/corretto/crypto/provider/libamazonCorrettoCryptoProvider.so");
   }
 
   /// Its name in OCI and in Debian.

@@ -1,25 +1,19 @@
 package io.kvorum.images;
 
-import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.LocalDateTime;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
-import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
-import java.util.zip.ZipOutputStream;
 
-/// The programs of an image: jars, native libraries, start-up caches, and the JVM's arguments.
+/// The programs of an image: unchanged jars, native libraries, start-up caches, and the JVM's arguments.
 ///
 /// @param project the checkout
 /// @param built the folder of its last build
@@ -37,23 +31,20 @@ record ProgramFiles(Path project, Path built) {
     }
   }
 
-  private static final Pattern NATIVE_CODE = Pattern.compile(".*\\.(so|dll|dylib|jnilib)");
-
   /// Adds jars, native libraries and the writable folders to the folder `root`.
   void add(Image image, Platform platform, Path root) throws IOException {
     Path home = root.resolve(Image.HOME);
     Files.createDirectories(home.resolve("lib"));
     for (String program : image.programs()) {
-      var jars = new ArrayList<String>();
-      for (String jar : Files.readString(built.resolve(program + ".classpath")).split(":", -1)) {
-        // Without native code a jar is the same for all platforms.
-        String name = jar.replaceFirst("-linux-\\w+\\.jar$", ".jar");
-        if (Files.notExists(home.resolve(name))) {
-          repack(built.resolve(jar), home.resolve(name));
-        }
-        if (!jars.contains(name)) {
-          jars.add(name);
-        }
+      List<String> jars =
+          Stream.of(Files.readString(built.resolve(program + ".classpath")).split(":", -1))
+              .map(platform::variantOf)
+              .distinct()
+              .toList();
+      for (String jar : jars) {
+        Files.copy(built.resolve(jar), home.resolve(jar), StandardCopyOption.REPLACE_EXISTING);
+        // A JVM ignores its cache if a jar's modification time has changed since the training run.
+        Files.setLastModifiedTime(home.resolve(jar), FileTime.from(Archive.FILE_TIME));
       }
       Files.writeString(home.resolve(program + ".classpath"), String.join(":", jars));
     }
@@ -66,52 +57,26 @@ record ProgramFiles(Path project, Path built) {
           PosixFilePermissions.fromString("rwxrwxrwx"));
     }
     if (image == Image.STORE) {
-      for (Platform.NativeLibrary library : platform.nativeLibraries()) {
-        unpack(library, home.resolve("lib"));
-      }
+      unpackNativeCode(platform, home.resolve("lib"));
       addClientCommands(root);
     }
   }
 
-  /// Copies a jar without its native code. Entries are stored uncompressed, because compressing the
-  /// whole layer works better than compressing each class.
-  private static void repack(Path from, Path to) throws IOException {
-    try (var jar = new ZipFile(from.toFile());
-        var out = new ZipOutputStream(new BufferedOutputStream(Files.newOutputStream(to)))) {
-      out.setMethod(ZipOutputStream.STORED);
-      for (ZipEntry entry : Collections.list(jar.entries())) {
-        if (!NATIVE_CODE.matcher(entry.getName()).matches()) {
-          var plain = new ZipEntry(entry.getName());
-          plain.setSize(entry.getSize());
-          plain.setCrc(entry.getCrc());
-          plain.setTimeLocal(LocalDateTime.ofInstant(Archive.FILE_TIME, ZoneOffset.UTC));
-          out.putNextEntry(plain);
-          jar.getInputStream(entry).transferTo(out);
+  /// Copies the native libraries out of their jars. A container has no place to do so at its start.
+  private static void unpackNativeCode(Platform platform, Path folder) throws IOException {
+    for (Path file : Folders.walk(folder)) {
+      try (var jar = new ZipFile(file.toFile())) {
+        for (String library : platform.nativeLibraries()) {
+          ZipEntry entry = jar.getEntry(library);
+          if (entry != null) {
+            Folders.write(folder.resolve(Path.of(library).getFileName()), jar.getInputStream(entry));
+          }
         }
       }
     }
-    // A JVM ignores its cache if a jar's modification time has changed since the training run.
-    Files.setLastModifiedTime(to, FileTime.from(Archive.FILE_TIME));
-  }
-
-  private void unpack(Platform.NativeLibrary library, Path folder) throws IOException {
-    var jars = new ArrayList<Path>();
-    try (DirectoryStream<Path> found =
-        Files.newDirectoryStream(built.resolve("lib"), library.jar())) {
-      found.forEach(jars::add);
-    }
-    if (jars.size() != 1) {
-      throw new ImageBuildException(
-          "expected one jar %2$s in the build, found %1$d: %3$s. Run mvn clean, then try again"
-              .formatted(jars.size(), library.jar(), jars));
-    }
-    try (var jar = new ZipFile(jars.getFirst().toFile())) {
-      ZipEntry entry = jar.getEntry(library.entry());
-      if (entry == null) {
-        throw new ImageBuildException(jars.getFirst() + " has no " + library.entry());
-      }
-      try (InputStream in = jar.getInputStream(entry)) {
-        Folders.write(folder.resolve(Path.of(library.entry()).getFileName()), in);
+    for (String library : platform.nativeLibraries()) {
+      if (Files.notExists(folder.resolve(Path.of(library).getFileName()))) {
+        throw new ImageBuildException("no jar in " + folder + " has " + library);
       }
     }
   }

@@ -9,7 +9,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /// The built programs in `target/dist`.
@@ -42,7 +41,6 @@ record Distribution(Path root) {
     for (Map.Entry<String, String> program : MODULES.entrySet()) {
       add(program.getKey(), root.resolve(program.getValue()).resolve("target"), generation);
     }
-    optimize(generation);
     return generation;
   }
 
@@ -76,22 +74,6 @@ record Distribution(Path root) {
       return true;
     } catch (IOException | UnsupportedOperationException _) {
       return false;
-    }
-  }
-
-  /// Optimizes the jars of the programs in a directory that get a start-up cache. The operator and
-  /// localkube read their version from the manifest of their first jar, which is left alone.
-  static void optimize(Path directory) throws IOException {
-    var jars = new TreeSet<String>();
-    for (String program : List.of("node", "ctl", "operator", "localkube")) {
-      Path classpath = directory.resolve(program + ".classpath");
-      if (Files.exists(classpath)) {
-        int kept = program.equals("operator") || program.equals("localkube") ? 1 : 0;
-        Stream.of(Files.readString(classpath).strip().split(":", -1)).skip(kept).forEach(jars::add);
-      }
-    }
-    for (String jar : jars) {
-      JarOptimizer.optimize(directory.resolve(jar));
     }
   }
 

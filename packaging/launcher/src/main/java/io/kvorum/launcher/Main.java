@@ -19,7 +19,6 @@ public final class Main {
         case "maven" ->
             System.out.println(MavenDownload.install(MavenDownload.CENTRAL, Path.of(args[2])));
         case "assemble" -> System.out.println(new Distribution(root).assemble());
-        case "optimize" -> Distribution.optimize(Path.of(args[2]));
         case "publish" -> new Distribution(root).publish(Path.of(args[2]));
         default -> throw new IllegalArgumentException("unknown task " + args[1]);
       }

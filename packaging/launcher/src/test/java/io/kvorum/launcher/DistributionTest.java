@@ -30,14 +30,14 @@ final class DistributionTest {
   }
 
   @Test
-  void generation_hasEachProgramsJarFirst_andNoManifestButTheVersions() throws IOException {
+  void generation_hasEachProgramsJarFirst_andUnchangedLibraries() throws IOException {
     Path generation = new Distribution(root).assemble();
 
     assertThat(generation.resolve("node.classpath"))
         .hasContent("lib/node-server-1.0.jar:lib/library-7.jar");
     assertThat(generation.resolve("lib/native.so")).exists();
-    assertThat(hasManifest(generation.resolve("lib/library-7.jar"))).isFalse();
-    assertThat(hasManifest(generation.resolve("lib/operator-1.0.jar"))).isTrue();
+    assertThat(generation.resolve("lib/library-7.jar"))
+        .hasSameBinaryContentAs(root.resolve("node/server/target/lib/library-7.jar"));
   }
 
   @Test

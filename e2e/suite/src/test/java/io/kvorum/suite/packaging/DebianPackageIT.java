@@ -79,6 +79,8 @@ final class DebianPackageIT {
         .contains("\nUser=kvorum\n")
         .contains("\nEnvironmentFile=-/etc/kvorum/kvorum.conf\n")
         .contains("\nExecStart=/usr/bin/kvorum node\n");
+    printed("dpkg-deb", "-x", deb, folder.toString());
+    ThirdPartyJarsIT.assertUnchanged(folder.resolve("usr/lib/kvorum/lib"));
     for (String script : List.of("postinst", "prerm", "postrm")) {
       assertThat(
               printed("sh", "-n", ROOT.resolve("packaging/deb/src/control/" + script).toString()))

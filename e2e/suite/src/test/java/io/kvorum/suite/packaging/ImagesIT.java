@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.zip.ZipFile;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -81,19 +80,12 @@ final class ImagesIT {
   }
 
   @Test
-  void nativeCode_isThatOfOnePlatform_andInNoJar() throws IOException {
+  void jars_areUnchanged_withTheNativeCodeOfOnePlatformBesideThem() throws IOException {
     try (var libraries = Files.newDirectoryStream(store.root().resolve("opt/kvorum/lib"), "*.so")) {
       assertThat(libraries).hasSize(3);
     }
-    assertThat(store.files())
-        .filteredOn(file -> file.toString().endsWith(".jar"))
-        .isNotEmpty()
-        .allSatisfy(file -> {
-          try (var jar = new ZipFile(file.toFile())) {
-            assertThat(jar.stream())
-                .noneMatch(entry -> entry.getName().matches(".*\\.(so|dll|jnilib)"));
-          }
-        });
+    ThirdPartyJarsIT.assertUnchanged(store.root().resolve("opt/kvorum/lib"));
+    ThirdPartyJarsIT.assertUnchanged(operator.root().resolve("opt/kvorum/lib"));
   }
 
   @Test
@@ -121,7 +113,7 @@ final class ImagesIT {
 
   @Test
   void memberWithoutALibrary_namesIt_andBlamesNoDisk() throws IOException {
-    UnpackedImage broken = UnpackedImage.of(archive("store"));
+    UnpackedImage broken = store.linkedCopy();
     for (Path file : broken.files()) {
       if (file.getFileName().toString().startsWith("librocksdbjni")) {
         Files.delete(file);

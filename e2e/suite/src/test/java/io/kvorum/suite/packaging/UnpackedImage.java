@@ -37,6 +37,13 @@ record UnpackedImage(Path root, JsonNode configuration, List<String> layers) {
         manifest.get("layers").findValuesAsText("digest"));
   }
 
+  /// A copy whose files may be deleted, but not changed.
+  UnpackedImage linkedCopy() {
+    Path copy = root.resolveSibling("copy");
+    run("cp", "-al", root.toString(), copy.toString());
+    return new UnpackedImage(copy, configuration, layers);
+  }
+
   /// All its regular files.
   List<Path> files() throws IOException {
     try (Stream<Path> paths = Files.walk(root)) {
@@ -45,9 +52,11 @@ record UnpackedImage(Path root, JsonNode configuration, List<String> layers) {
   }
 
   private static void untar(Path archive, Path folder) {
-    Program.Result result =
-        Program.command("tar", "-xpf", archive.toString(), "-C", folder.toString())
-            .run(Duration.ofMinutes(5));
+    run("tar", "-xpf", archive.toString(), "-C", folder.toString());
+  }
+
+  private static void run(String... command) {
+    Program.Result result = Program.command(command).run(Duration.ofMinutes(5));
     assertThat(result.exitCode()).as(result.errors()).isZero();
   }
 
