@@ -28,6 +28,11 @@
       <artifactId>xz</artifactId>
       <version>${xz.version}</version>
     </dependency>
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpg-jdk18on</artifactId>
+      <version>${bouncycastle.version}</version>
+    </dependency>
     <!-- Jib's manifest classes use this library's annotations. -->
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>

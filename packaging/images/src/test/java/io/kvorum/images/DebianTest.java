@@ -10,10 +10,26 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.HexFormat;
+import java.util.List;
 import org.apache.commons.compress.archivers.ar.ArArchiveEntry;
 import org.apache.commons.compress.archivers.ar.ArArchiveOutputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
+import org.bouncycastle.bcpg.ArmoredOutputStream;
+import org.bouncycastle.bcpg.HashAlgorithmTags;
+import org.bouncycastle.bcpg.PublicKeyAlgorithmTags;
+import org.bouncycastle.bcpg.PublicKeyPacket;
+import org.bouncycastle.openpgp.PGPException;
+import org.bouncycastle.openpgp.PGPKeyPair;
+import org.bouncycastle.openpgp.PGPPublicKeyRing;
+import org.bouncycastle.openpgp.PGPPublicKeyRingCollection;
+import org.bouncycastle.openpgp.PGPSignature;
+import org.bouncycastle.openpgp.PGPSignatureGenerator;
+import org.bouncycastle.openpgp.operator.bc.BcPGPContentSignerBuilder;
+import org.bouncycastle.openpgp.operator.bc.BcPGPKeyPairGeneratorProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +40,14 @@ import org.tukaani.xz.XZOutputStream;
 /// Packages from a mirror that is a folder.
 final class DebianTest {
 
+  private static final String SECURITY = "debian-security/dists/trixie-security/";
+  private static final String INDEX = "main/binary-arm64/Packages.xz";
+
+  private final List<String> warnings = new ArrayList<>();
+  private final PGPKeyPair key = newKey();
   @TempDir private Path folder;
+
+  DebianTest() throws PGPException {}
 
   @ParameterizedTest
   @CsvSource({
@@ -35,7 +58,7 @@ final class DebianTest {
     "1.0-9, 1.0.1-1",
     "1.0a, 1.0+"
   })
-  void newerVersion_isTaken_fromEitherArchive(String older, String newer) throws IOException {
+  void newerVersion_isTaken_fromEitherArchive(String older, String newer) throws Exception {
     publish("debian", "trixie", older, "./version");
     publish("debian-security", "trixie-security", newer, "./version");
     assertThat(unpacked("first").resolve("version")).hasContent(newer);
@@ -46,14 +69,77 @@ final class DebianTest {
   }
 
   @Test
-  void packageThatIsNotTheListedOne_isRefused() throws IOException {
-    publish("debian", "trixie", "1", "./version");
-    Files.writeString(publish("debian-security", "trixie-security", "2", "./version"), "forged");
-    assertThatThrownBy(() -> unpacked("root")).hasMessageContaining("does not have the checksum");
+  void alteredPackage_isRefused() throws Exception {
+    publishBoth();
+    Files.writeString(folder.resolve("debian-security/libc6.deb"), "forged");
+    assertRefused("libc6.deb does not have the checksum");
   }
 
   @Test
-  void entryThatLeavesTheFolder_isRefused() throws IOException {
+  void alteredIndex_isRefused() throws Exception {
+    publishBoth();
+    String genuine = Files.readString(release());
+    publish("debian-security", "trixie-security", "3", "./forged");
+    Files.writeString(release(), genuine);
+    assertRefused("Packages.xz does not have the checksum");
+  }
+
+  @Test
+  void alteredRelease_isRefused() throws Exception {
+    publishBoth();
+    Files.writeString(release(), Files.readString(release()).replace("SHA256:\n ", "SHA256:\n 0"));
+    assertRefused("InRelease is not signed by Debian");
+  }
+
+  @Test
+  void signatureOfAnotherKey_isRefused() throws Exception {
+    publishBoth();
+    Files.writeString(release(), signed(releaseText(SECURITY, "trixie-security"), newKey()));
+    assertRefused("InRelease is not signed by Debian");
+  }
+
+  @Test
+  void textOutsideTheSignature_countsForNothing() throws Exception {
+    publishBoth();
+    String forged = releaseText(SECURITY, "trixie-security") + "\n";
+    String genuine = signed("Codename: trixie-security", key);
+
+    Files.writeString(release(), forged);
+    assertRefused("is not signed by Debian");
+    Files.writeString(release(), forged + genuine);
+    assertRefused("is not signed by Debian");
+    Files.writeString(release(), genuine + forged);
+    assertRefused("has no signed " + INDEX);
+  }
+
+  @Test
+  void releaseOfAnotherSuite_isRefused() throws Exception {
+    publishBoth();
+    Files.writeString(release(), signed(releaseText(SECURITY, "sid"), key));
+    assertRefused("InRelease belongs to sid");
+  }
+
+  @Test
+  void expiredRelease_isUsedWithAWarning() throws Exception {
+    publishBoth();
+    String until = "Valid-Until: Thu, 01 Jan 2026 00:00:00 UTC\n";
+    Files.writeString(release(), signed(until + releaseText(SECURITY, "trixie-security"), key));
+
+    assertThat(unpacked("root").resolve("version")).hasContent("2");
+    assertThat(warnings).singleElement().asString().contains("may lack security updates");
+  }
+
+  /// Debian lists these fingerprints at https://ftp-master.debian.org/keys.html.
+  @Test
+  void pinnedKeys_areThoseOfDebian13() throws IOException {
+    assertThat(DebianKeys.pinned().keys())
+        .map(ring -> HexFormat.of().withUpperCase().formatHex(ring.getPublicKey().getFingerprint()))
+        .containsExactlyInAnyOrder(
+            "04B54C3CDCA79751B16BC6B5225629DF75B188BD", "5E04A1E3223A19A20706E20F9904613D4CCE68C6");
+  }
+
+  @Test
+  void entryThatLeavesTheFolder_isRefused() throws Exception {
     publish("debian", "trixie", "1", "./version");
     publish("debian-security", "trixie-security", "2", "./../escaped");
     assertThatThrownBy(() -> unpacked("root")).hasMessageContaining("leads out");
@@ -62,27 +148,36 @@ final class DebianTest {
 
   @Test
   void mirrorThatIsNotThere_isNamedWithTheRemedy() {
-    assertThatThrownBy(() -> unpacked("root"))
-        .hasMessageContainingAll("debian/dists/trixie/main/binary-arm64/Packages.xz", "--mirror");
+    assertRefused("debian/dists/trixie/InRelease cannot be fetched");
   }
 
-  @Test
-  void mirrorWithoutTls_isRefused() {
-    assertThatThrownBy(() -> new Debian("http://deb.debian.org", Platform.ARM64, folder))
-        .hasMessageContaining("use an https:");
+  private void assertRefused(String problem) {
+    assertThatThrownBy(() -> unpacked("root")).hasMessageContainingAll(problem, "--mirror");
+    assertThat(folder.resolve("root")).doesNotExist();
   }
 
   private Path unpacked(String name) throws IOException {
     Path root = folder.resolve(name);
-    new Debian(folder.toUri().toString(), Platform.ARM64, folder.resolve("downloads"))
+    var ring = new PGPPublicKeyRing(List.of(key.getPublicKey()));
+    var keys = new DebianKeys(new PGPPublicKeyRingCollection(List.of(ring)));
+    new Debian(folder.toUri().toString(), keys, Platform.ARM64, folder.resolve("downloads"), warnings::add)
         .fetch("libc6")
         .unpack(root, _ -> true);
     return root;
   }
 
+  private Path release() {
+    return folder.resolve(SECURITY + "InRelease");
+  }
+
+  private void publishBoth() throws IOException, PGPException {
+    publish("debian", "trixie", "1", "./version");
+    publish("debian-security", "trixie-security", "2", "./version");
+  }
+
   /// Publishes the only package of an archive. Its only file contains its version.
-  private Path publish(String archive, String suite, String version, String path)
-      throws IOException {
+  private void publish(String archive, String suite, String version, String path)
+      throws IOException, PGPException {
     var data = new ByteArrayOutputStream();
     try (var tar = new TarArchiveOutputStream(data)) {
       var entry = new TarArchiveEntry(path);
@@ -98,14 +193,43 @@ final class DebianTest {
       members.write(packed);
       members.closeArchiveEntry();
     }
-    String hash =
-        Digests.computeDigest(new ByteArrayInputStream(deb.toByteArray())).getDigest().getHash();
     String index =
-        "Package: libc6\nVersion: %s\nFilename: libc6.deb\nSHA256: %s\n".formatted(version, hash);
-    Folders.write(
-        folder.resolve(archive + "/dists/" + suite + "/main/binary-arm64/Packages.xz"),
-        new ByteArrayInputStream(xz(index.getBytes(UTF_8))));
-    return Files.write(folder.resolve(archive + "/libc6.deb"), deb.toByteArray());
+        "Package: libc6\nVersion: %s\nFilename: libc6.deb\nSHA256: %s\n"
+            .formatted(version, sha256(deb.toByteArray()));
+    String dist = archive + "/dists/" + suite + "/";
+    Folders.write(folder.resolve(dist + INDEX), new ByteArrayInputStream(xz(index.getBytes(UTF_8))));
+    Files.writeString(folder.resolve(dist + "InRelease"), signed(releaseText(dist, suite), key));
+    Files.write(folder.resolve(archive + "/libc6.deb"), deb.toByteArray());
+  }
+
+  private String releaseText(String dist, String codename) throws IOException {
+    byte[] index = Files.readAllBytes(folder.resolve(dist + INDEX));
+    return "Codename: %s\nSHA256:\n %s %d %s".formatted(codename, sha256(index), index.length, INDEX);
+  }
+
+  private static String signed(String text, PGPKeyPair key) throws IOException, PGPException {
+    var signer =
+        new PGPSignatureGenerator(
+            new BcPGPContentSignerBuilder(PublicKeyAlgorithmTags.Ed25519, HashAlgorithmTags.SHA256),
+            key.getPublicKey());
+    signer.init(PGPSignature.CANONICAL_TEXT_DOCUMENT, key.getPrivateKey());
+    signer.update(text.getBytes(UTF_8));
+    var signature = new ByteArrayOutputStream();
+    try (var armor = new ArmoredOutputStream(signature)) {
+      signer.generate().encode(armor);
+    }
+    return "-----BEGIN PGP SIGNED MESSAGE-----\nHash: SHA256\n\n%s\n%s"
+        .formatted(text, signature.toString(UTF_8));
+  }
+
+  private static PGPKeyPair newKey() throws PGPException {
+    return new BcPGPKeyPairGeneratorProvider()
+        .get(PublicKeyPacket.VERSION_4, Date.from(Archive.FILE_TIME))
+        .generateEd25519KeyPair();
+  }
+
+  private static String sha256(byte[] bytes) throws IOException {
+    return Digests.computeDigest(new ByteArrayInputStream(bytes)).getDigest().getHash();
   }
 
   private static byte[] xz(byte[] plain) throws IOException {
