@@ -1,4 +1,6 @@
 # Builds, checks, signs and pushes the release of a tag, and leaves a draft on GitHub. See docs/develop/releasing.md.
+#
+# The jobs that build or push run downloaded code, so they can sign nothing: they get neither the key nor an identity token.
 name: release
 on:
   push:
@@ -24,15 +26,10 @@ jobs:
       - uses: actions/upload-artifact@v4
         with: {name: arm64-images, path: target/images/*-arm64.tar, if-no-files-found: error}
 
-  release:
+  build:
     needs: [gate, arm64]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
-    environment: release
-    permissions:
-      contents: write
-      packages: write
-      id-token: write
     steps:
       - uses: actions/checkout@v4
         with: {persist-credentials: false}
@@ -40,7 +37,6 @@ jobs:
         with: {distribution: temurin, java-version: "25"}
       - uses: azure/setup-helm@v4
       - uses: azure/setup-kubectl@v4
-      - uses: sigstore/cosign-installer@v3
       - uses: anchore/scan-action/download-grype@v6
         id: grype
       - run: sudo apt-get update -q && sudo apt-get install -qy --no-install-recommends etcd-client
@@ -51,25 +47,19 @@ jobs:
         run: |
           version=$(./kvorum version) version=${version#kvorum }
           [ "$GITHUB_REF_NAME" = "v$version" ] || { echo "The tag is $GITHUB_REF_NAME, but pom.xml has the version $version."; exit 1; }
-          echo "VERSION=$version" >>"$GITHUB_ENV"
 
-      - name: Build and sign
-        env:
-          RELEASE_KEY: ${{ secrets.RELEASE_KEY }}
-        run: |
-          trap 'rm -f "$RUNNER_TEMP/release.key"' EXIT
-          (umask 077 && printenv RELEASE_KEY >"$RUNNER_TEMP/release.key")
-          env -u RELEASE_KEY ./kvorum release --key "$RUNNER_TEMP/release.key" --arm64-images target/images
+      - run: ./kvorum release --arm64-images target/images
 
       - name: Upgrade from the last release, and go back
         env:
           GH_TOKEN: ${{ github.token }}
+          PUBLIC_KEY: ${{ vars.RELEASE_PUBLIC_KEY }}
         run: |
           last=$(gh release list --exclude-drafts --exclude-pre-releases --limit 1 --json tagName --jq '.[].tagName')
           [ -n "$last" ] || { echo "This is the first release."; exit 0; }
           old=$RUNNER_TEMP/old
           gh release download "$last" --dir "$old" --pattern 'SHA256SUMS*' --pattern "kvorum-${last#v}-linux-amd64.tar.gz"
-          openssl dgst -sha256 -verify target/release/kvorum.pub -signature "$old/SHA256SUMS.sig" "$old/SHA256SUMS"
+          openssl dgst -sha256 -verify <(printenv PUBLIC_KEY) -signature "$old/SHA256SUMS.sig" "$old/SHA256SUMS"
           (cd "$old" && sha256sum --check --ignore-missing SHA256SUMS && tar -xzf kvorum-*.tar.gz)
           env -u GH_TOKEN ./kvorum test UpgradeIT -- -Dsuite.old="$old/kvorum-${last#v}/kvorum"
 
@@ -80,32 +70,110 @@ jobs:
           for file in target/release/*.cdx.json; do "$GRYPE" --fail-on high --only-fixed "sbom:$file"; done
           for file in target/release/*.oci.tar; do "$GRYPE" --fail-on high --only-fixed "oci-archive:$file"; done
 
-      - name: Push and sign the images and charts
+      - run: awk '/^## / { sections++; next } sections == 1' CHANGELOG.md >target/notes.md
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: |
+            target/release
+            target/notes.md
+          if-no-files-found: error
+
+  # The only job with the key. It has no checkout and no actions, and runs only programs of the runner's image.
+  sign:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    environment: release
+    permissions:
+      actions: read
+      contents: write
+    env:
+      GH_REPO: ${{ github.repository }}
+      GH_TOKEN: ${{ github.token }}
+    steps:
+      - run: gh run download "$GITHUB_RUN_ID" --name release
+
+      - name: Sign the checksums
+        env:
+          RELEASE_KEY: ${{ secrets.RELEASE_KEY }}
+          PUBLIC_KEY: ${{ vars.RELEASE_PUBLIC_KEY }}
+        run: |
+          cd release
+          sha256sum --check --strict SHA256SUMS
+          printenv PUBLIC_KEY >kvorum.pub
+          openssl dgst -sha256 -sign <(printenv RELEASE_KEY) -out SHA256SUMS.sig SHA256SUMS
+          openssl dgst -sha256 -verify kvorum.pub -signature SHA256SUMS.sig SHA256SUMS
+
+      - name: Draft the release
+        run: |
+          prerelease=false
+          [[ $GITHUB_REF_NAME != *-rc.* ]] || prerelease=true
+          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --prerelease="$prerelease" --title "Kvorum ${GITHUB_REF_NAME#v}" \
+            --notes-file notes.md release/*
+
+  push:
+    needs: sign
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    permissions:
+      contents: read
+      packages: write
+    outputs:
+      pushed: ${{ steps.push.outputs.pushed }}
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - uses: actions/setup-java@v4
+        with: {distribution: temurin, java-version: "25"}
+      - uses: azure/setup-helm@v4
+      - uses: actions/download-artifact@v4
+        with: {name: release, path: target}
+      - run: ./kvorum build
+
+      - name: Push the images and charts
+        id: push
         env:
           TOKEN: ${{ github.token }}
         run: |
+          version=${GITHUB_REF_NAME#v}
+          mkdir target/images
+          for name in {store,operator}-{amd64,arm64}; do
+            mv "target/release/${name%-*}-$version-${name#*-}.oci.tar" "target/images/$name.tar"
+          done
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
           helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
           ./kvorum images --no-build --push ghcr.io/kvorum | grep @sha256: >target/pushed
-          for image in store operator; do
-            cosign attest --yes --type cyclonedx --predicate "target/release/$image-$VERSION.cdx.json" "$(grep "/$image:" target/pushed)"
-          done
           for chart in kvorum kvorum-cluster; do
-            digest=$(helm push "target/release/$chart-$VERSION.tgz" oci://ghcr.io/kvorum/charts 2>&1 | tee /dev/stderr | sed -n 's/^Digest: //p')
-            echo "ghcr.io/kvorum/charts/$chart:$VERSION@$digest" >>target/pushed
+            digest=$(helm push "target/release/$chart-$version.tgz" oci://ghcr.io/kvorum/charts 2>&1 | tee /dev/stderr | sed -n 's/^Digest: //p')
+            echo "ghcr.io/kvorum/charts/$chart:$version@$digest" >>target/pushed
           done
-          xargs -n 1 cosign sign --yes <target/pushed
+          echo "pushed=$(paste -sd ' ' target/pushed)" >>"$GITHUB_OUTPUT"
 
-      - name: Draft the release
+  # The only job with the workflow's identity. It installs cosign and nothing else.
+  sign-in-registry:
+    needs: push
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      actions: read
+      contents: write
+      packages: write
+      id-token: write
+    steps:
+      - uses: sigstore/cosign-installer@v3
+      - name: Sign the images and charts, and name them in the draft
         env:
+          GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}
+          PUSHED: ${{ needs.push.outputs.pushed }}
         run: |
-          {
-            awk '/^## / { sections++; next } sections == 1' CHANGELOG.md
-            printf '\nImages and charts:\n\n'
-            sed 's/^/    /' target/pushed
-          } >target/notes.md
-          prerelease=false
-          [[ $VERSION != *-rc.* ]] || prerelease=true
-          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --prerelease="$prerelease" --title "Kvorum $VERSION" \
-            --notes-file target/notes.md target/release/*
+          gh run download "$GITHUB_RUN_ID" --name release
+          tr ' ' '\n' <<<"$PUSHED" >pushed
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          for image in store operator; do
+            cosign attest --yes --type cyclonedx --predicate "release/$image-${GITHUB_REF_NAME#v}.cdx.json" -- "$(grep "/$image:" pushed)"
+          done
+          xargs -n 1 cosign sign --yes -- <pushed
+          { printf '\nImages and charts:\n\n'; sed 's/^/    /' pushed; } >>notes.md
+          gh release edit "$GITHUB_REF_NAME" --notes-file notes.md

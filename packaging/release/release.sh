@@ -6,26 +6,25 @@ PROJECT_URL=https://github.com/kvorum/kvorum
 
 release_usage() {
   cat <<'TEXT'
-Usage: ./kvorum release --key FILE [--arm64-images FOLDER] [--check]
+Usage: ./kvorum release [--arm64-images FOLDER] [--check]
 
-Builds a release in target/release, with SBOMs, checksums and a signature. It does not publish anything.
+Builds a release in target/release, with SBOMs and checksums. It does not sign or publish anything.
 It needs an amd64 machine and a clean Git tree. See docs/develop/releasing.md.
 
-  --key FILE             the signing key: an ECDSA P-256 private key in PEM format, without a password
   --arm64-images FOLDER  use the images that `./kvorum images` built on an arm64 machine; they have start-up caches
-  --check                only check the key, the Git tree and the versions
+  --check                only check the Git tree and the versions
 TEXT
 }
 
 release() {
-  local key='' arm64_images='' check='' version out=$root/target/release work=$root/target/release.work
+  local arm64_images='' check='' version out=$root/target/release work=$root/target/release.work
   while [ $# -gt 0 ]; do
     case $1 in
       -h | --help) release_usage; return ;;
       --check) check=yes ;;
-      --key | --arm64-images)
+      --arm64-images)
         [ $# -ge 2 ] || fail "$1 needs a value"
-        if [ "$1" = --key ]; then key=$2; else arm64_images=$2; fi
+        arm64_images=$2
         shift
         ;;
       *) fail "unknown flag $1; see ./kvorum release --help" ;;
@@ -33,8 +32,7 @@ release() {
     shift
   done
   version=$(sed -n 's,^  <version>\(.*\)</version>$,\1,p' "$root/pom.xml")
-  need git openssl
-  check_key
+  need git
   check_tree
   check_versions
   [ -z "$check" ] || { printf 'kvorum: %s can be released\n' "$version"; return; }
@@ -52,7 +50,7 @@ release() {
   release_manifests
   release_sboms
   release_test_input
-  release_sign
+  release_checksums
   rm -rf "$work"
   (cd "$out" && du -h --apparent-size -- *)
   printf 'kvorum: release %s is in %s\n' "$version" "${out#"$PWD/"}"
@@ -63,14 +61,6 @@ need() {
   for program; do
     command -v "$program" >/dev/null || fail "release needs the program $program, which is not on the PATH"
   done
-}
-
-check_key() {
-  local advice='Create one with: openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out FILE'
-  [ -n "$key" ] || fail "release needs --key FILE, the signing key. $advice"
-  [ -r "$key" ] || fail "cannot read the key $key. $advice"
-  [[ $(openssl pkey -in "$key" -passin pass: -noout -text_pub 2>/dev/null) == *prime256v1* ]] \
-    || fail "$key is not an ECDSA P-256 private key without a password. $advice"
 }
 
 check_tree() {
@@ -223,11 +213,9 @@ release_test_input() {
   pack "test-input-$version.tar.gz" "$version"
 }
 
-# One signature covers all files, through their checksums.
-release_sign() {
-  step 'the checksums and the signature'
+# The signature of this one file will cover all others. A build runs downloaded code, so it never gets the key.
+release_checksums() {
+  step 'the checksums'
   (cd "$out" && sha256sum -- * >"$work/SHA256SUMS")
   mv "$work/SHA256SUMS" "$out"
-  openssl pkey -in "$key" -pubout -out "$out/kvorum.pub"
-  openssl dgst -sha256 -sign "$key" -out "$out/SHA256SUMS.sig" "$out/SHA256SUMS"
 }

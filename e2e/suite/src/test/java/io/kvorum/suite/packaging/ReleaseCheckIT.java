@@ -27,12 +27,11 @@ final class ReleaseCheckIT {
 
   @BeforeEach
   void copyTheProject() throws IOException {
-    Program.needs("git", "openssl");
+    Program.needs("git");
     Files.createDirectory(folder.resolve("project"));
     shell(
         """
         (cd "$ROOT" && tar -c kvorum pom.xml CHANGELOG.md manifests packaging/*.sh packaging/release) | tar -x
-        openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out ../key
         git init -q
         """
             + COMMIT);
@@ -40,7 +39,7 @@ final class ReleaseCheckIT {
 
   @Test
   void versionsOfThisProject_agree() {
-    Program.Result result = release("--key", "../key", "--check");
+    Program.Result result = release("--check");
 
     assertThat(result.exitCode()).as(result.errors()).isZero();
     assertThat(result.output()).contains("can be released");
@@ -57,23 +56,14 @@ final class ReleaseCheckIT {
   void anotherVersion_isNamedWithItsFile(String file, String line) {
     shell("sed -i '/%s/s/[0-9][0-9]*\\./99./' %s && %s".formatted(line, file, COMMIT));
 
-    assertRefused(release("--key", "../key"), "these lines have another", file + ":", "99.");
+    assertRefused(release(), "these lines have another", file + ":", "99.");
   }
 
   @Test
   void uncommittedFile_isNamed() {
     shell("touch forgotten");
 
-    assertRefused(release("--key", "../key"), "not committed", "forgotten");
-  }
-
-  @Test
-  void missingOrWrongKey_isRefusedWithTheWayToMakeOne() {
-    shell("openssl pkey -in ../key -pubout -out ../public");
-
-    assertRefused(release(), "needs --key", "openssl genpkey");
-    assertRefused(release("--key", "../absent"), "cannot read the key ../absent");
-    assertRefused(release("--key", "../public"), "../public is not an ECDSA P-256 private key");
+    assertRefused(release(), "not committed", "forgotten");
   }
 
   private void assertRefused(Program.Result result, String... words) {
