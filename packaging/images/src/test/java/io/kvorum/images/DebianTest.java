@@ -129,7 +129,7 @@ final class DebianTest {
     assertThat(warnings).singleElement().asString().contains("may lack security updates");
   }
 
-  /// Debian lists these fingerprints at https://ftp-master.debian.org/keys.html.
+  /// The keys come from the package debian-archive-keyring.
   @Test
   void pinnedKeys_areThoseOfDebian13() throws IOException {
     assertThat(DebianKeys.pinned().keys())
