@@ -62,7 +62,12 @@ final class Debian {
   private List<Listing> indexes = List.of();
 
   /// Indexes and packages are cached in `downloads` for later runs.
-  Debian(String mirror, DebianKeys keys, Platform platform, Path downloads, Consumer<String> warnings) {
+  Debian(
+      String mirror,
+      DebianKeys keys,
+      Platform platform,
+      Path downloads,
+      Consumer<String> warnings) {
     this.mirror = mirror.replaceFirst("/+$", "");
     this.keys = keys;
     this.platform = platform;
@@ -118,7 +123,9 @@ final class Debian {
     // Debian allows a week. A mirror without internet access is often older, and still genuine.
     String until = release.field("Valid-Until").replace("UTC", "GMT");
     if (!until.isEmpty()
-        && DateTimeFormatter.RFC_1123_DATE_TIME.parse(until, Instant::from).isBefore(Instant.now())) {
+        && DateTimeFormatter.RFC_1123_DATE_TIME
+            .parse(until, Instant::from)
+            .isBefore(Instant.now())) {
       warnings.accept(url + " expired on " + until + ", so the images may lack security updates");
     }
     return release;
@@ -155,7 +162,11 @@ final class Debian {
 
   /// The first group of the first match.
   private static Optional<String> find(String text, String line) {
-    return Pattern.compile(line, Pattern.MULTILINE).matcher(text).results().findFirst().map(match -> match.group(1));
+    return Pattern.compile(line, Pattern.MULTILINE)
+        .matcher(text)
+        .results()
+        .findFirst()
+        .map(match -> match.group(1));
   }
 
   private static ImageBuildException refused(String url, String problem) {

@@ -164,7 +164,9 @@ public final class Main implements Callable<Integer> {
   }
 
   private void build(Platform platform, Path scratch) throws IOException {
-    var debian = new Debian(mirror, DebianKeys.pinned(), platform, project.resolve("target/debian"), Main::tell);
+    var debian =
+        new Debian(
+            mirror, DebianKeys.pinned(), platform, project.resolve("target/debian"), Main::tell);
     var programs = new ProgramFiles(project, project.resolve("target/dist/current").toRealPath());
     Path shared = scratch.resolve("shared");
     tell(platform + ": linking the Java runtime");

@@ -13,7 +13,8 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
-/// The programs of an image: unchanged jars, native libraries, start-up caches, and the JVM's arguments.
+/// The programs of an image: unchanged jars, native libraries, start-up caches, and the JVM's
+/// arguments.
 ///
 /// @param project the checkout
 /// @param built the folder of its last build
@@ -69,7 +70,8 @@ record ProgramFiles(Path project, Path built) {
         for (String library : platform.nativeLibraries()) {
           ZipEntry entry = jar.getEntry(library);
           if (entry != null) {
-            Folders.write(folder.resolve(Path.of(library).getFileName()), jar.getInputStream(entry));
+            Folders.write(
+                folder.resolve(Path.of(library).getFileName()), jar.getInputStream(entry));
           }
         }
       }

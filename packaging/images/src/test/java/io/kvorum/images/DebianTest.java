@@ -160,7 +160,12 @@ final class DebianTest {
     Path root = folder.resolve(name);
     var ring = new PGPPublicKeyRing(List.of(key.getPublicKey()));
     var keys = new DebianKeys(new PGPPublicKeyRingCollection(List.of(ring)));
-    new Debian(folder.toUri().toString(), keys, Platform.ARM64, folder.resolve("downloads"), warnings::add)
+    new Debian(
+            folder.toUri().toString(),
+            keys,
+            Platform.ARM64,
+            folder.resolve("downloads"),
+            warnings::add)
         .fetch("libc6")
         .unpack(root, _ -> true);
     return root;
@@ -197,14 +202,16 @@ final class DebianTest {
         "Package: libc6\nVersion: %s\nFilename: libc6.deb\nSHA256: %s\n"
             .formatted(version, sha256(deb.toByteArray()));
     String dist = archive + "/dists/" + suite + "/";
-    Folders.write(folder.resolve(dist + INDEX), new ByteArrayInputStream(xz(index.getBytes(UTF_8))));
+    Folders.write(
+        folder.resolve(dist + INDEX), new ByteArrayInputStream(xz(index.getBytes(UTF_8))));
     Files.writeString(folder.resolve(dist + "InRelease"), signed(releaseText(dist, suite), key));
     Files.write(folder.resolve(archive + "/libc6.deb"), deb.toByteArray());
   }
 
   private String releaseText(String dist, String codename) throws IOException {
     byte[] index = Files.readAllBytes(folder.resolve(dist + INDEX));
-    return "Codename: %s\nSHA256:\n %s %d %s".formatted(codename, sha256(index), index.length, INDEX);
+    return "Codename: %s\nSHA256:\n %s %d %s"
+        .formatted(codename, sha256(index), index.length, INDEX);
   }
 
   private static String signed(String text, PGPKeyPair key) throws IOException, PGPException {

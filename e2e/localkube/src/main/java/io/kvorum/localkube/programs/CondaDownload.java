@@ -43,7 +43,8 @@ record CondaDownload(Optional<Path> packageManager) implements ProgramSource {
             .formatted(VERSION, tool.getFileName()));
     Path prefix = scratch.resolve("environment");
     run(command(tool, prefix, scratch), scratch.resolve("log"));
-    for (String name : Stream.concat(KubernetesPrograms.REQUIRED.stream(), Stream.of("helm")).toList()) {
+    for (String name :
+        Stream.concat(KubernetesPrograms.REQUIRED.stream(), Stream.of("helm")).toList()) {
       Files.move(prefix.resolve("bin").resolve(name).toRealPath(), programs.resolve(name));
     }
   }
@@ -51,7 +52,8 @@ record CondaDownload(Optional<Path> packageManager) implements ProgramSource {
   private static ProcessBuilder command(Path tool, Path prefix, Path scratch) {
     var words = new ArrayList<>(List.of(tool.toString(), "create", "--prefix", prefix.toString()));
     // The programs are linked statically, so they need none of the packages that they depend on.
-    words.addAll(List.of("--yes", "--quiet", "--no-deps", "--override-channels", "-c", "conda-forge"));
+    words.addAll(
+        List.of("--yes", "--quiet", "--no-deps", "--override-channels", "-c", "conda-forge"));
     words.add("kubernetes-server==" + VERSION);
     words.add("kubernetes-client==" + VERSION);
     words.add("kubernetes-helm==" + HELM_VERSION);
