@@ -49,7 +49,7 @@ record CondaDownload(Optional<Path> packageManager) implements ProgramSource {
     }
   }
 
-  private static ProcessBuilder command(Path tool, Path prefix, Path scratch) {
+  private static ProcessBuilder command(Path tool, Path prefix, Path scratch) throws IOException {
     var words = new ArrayList<>(List.of(tool.toString(), "create", "--prefix", prefix.toString()));
     // The programs are linked statically, so they need none of the packages that they depend on.
     words.addAll(
@@ -58,13 +58,19 @@ record CondaDownload(Optional<Path> packageManager) implements ProgramSource {
     words.add("kubernetes-client==" + VERSION);
     words.add("kubernetes-helm==" + HELM_VERSION);
     var command = new ProcessBuilder(words);
-    // The user's mirrors and proxies still apply, but nothing is written to the home directory.
+    // micromamba lists every environment in ~/.conda. So it gets another home directory, with the
+    // user's settings for mirrors and proxies.
     Map<String, String> environment = command.environment();
+    for (String name : List.of(".condarc", ".mambarc", ".netrc")) {
+      Path settings = Path.of(environment.getOrDefault("HOME", "/"), name);
+      if (Files.exists(settings)) {
+        Files.createSymbolicLink(scratch.resolve(name), settings);
+      }
+    }
+    environment.put("HOME", scratch.toString());
     environment.put("MAMBA_ROOT_PREFIX", scratch.resolve("root").toString());
     environment.put("CONDA_PKGS_DIRS", scratch.resolve("packages").toString());
     environment.put("XDG_CACHE_HOME", scratch.resolve("cache").toString());
-    environment.put("CONDA_REGISTER_ENVS", "false");
-    environment.put("MAMBA_REGISTER_ENVS", "false");
     return command;
   }
 
