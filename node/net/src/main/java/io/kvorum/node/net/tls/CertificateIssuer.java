@@ -1,9 +1,8 @@
 package io.kvorum.node.net.tls;
 
-import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -11,37 +10,32 @@ import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
-import java.security.Signature;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
+import java.util.Date;
 import java.util.List;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.DEROctetString;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/// Writes and signs X.509 certificates (RFC 5280) with keys on the curve P-256. The JDK has no
-/// public way to do that.
+/// Issues X.509 certificates with keys on the curve P-256.
 ///
 /// @param name the subject of the issuer's own certificate
 public record CertificateIssuer(X500Principal name, PrivateKey key) {
 
-  /// From this year on, certificates use four-digit years.
-  private static final int YEAR_OF_LONG_DATES = 2050;
-
-  private static final byte[] ECDSA_WITH_SHA256 =
-      Der.sequence(oid(0x2A, 0x86, 0x48, 0xCE, 0x3D, 4, 3, 2));
-  private static final byte[] BASIC_CONSTRAINTS = oid(0x55, 0x1D, 0x13);
-  private static final byte[] KEY_USAGE = oid(0x55, 0x1D, 0x0F);
-  private static final byte[] EXTENDED_KEY_USAGE = oid(0x55, 0x1D, 0x25);
-  private static final byte[] ALTERNATIVE_NAMES = oid(0x55, 0x1D, 0x11);
-  private static final byte[] SERVER_AUTH = oid(0x2B, 6, 1, 5, 5, 7, 3, 1);
-  private static final byte[] CLIENT_AUTH = oid(0x2B, 6, 1, 5, 5, 7, 3, 2);
-  private static final byte[] CRITICAL = Der.encode(Der.BOOLEAN, new byte[] {(byte) 0xFF});
-
-  private static final byte[] SUBJECT_KEY = oid(0x55, 0x1D, 0x0E);
-  private static final byte[] AUTHORITY_KEY = oid(0x55, 0x1D, 0x23);
-  private static final int KEY_ID = 0x80;
+  private static final int SERIAL_BITS = 127;
 
   /// The subject, key and validity period of a certificate.
   public record Subject(X500Principal name, PublicKey key, Instant from, Instant until) {}
@@ -54,35 +48,66 @@ public record CertificateIssuer(X500Principal name, PrivateKey key) {
 
   /// Issues a CA certificate, as PEM.
   public String authority(Subject subject) throws GeneralSecurityException {
-    byte[] signsCertificates = bits(1, new byte[] {0x06});
     return sign(
         subject,
-        Der.sequence(
-            Der.sequence(KEY_USAGE, CRITICAL, Der.encode(Der.OCTETS, signsCertificates)),
-            Der.sequence(
-                BASIC_CONSTRAINTS, CRITICAL, Der.encode(Der.OCTETS, Der.sequence(CRITICAL))),
-            Der.sequence(
-                SUBJECT_KEY, Der.encode(Der.OCTETS, Der.encode(Der.OCTETS, id(subject.name()))))));
+        certificate ->
+            certificate
+                .addExtension(
+                    Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign))
+                .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
+                .addExtension(
+                    Extension.subjectKeyIdentifier,
+                    false,
+                    new SubjectKeyIdentifier(id(subject.name()))));
   }
 
   /// Issues a certificate for servers and clients, as PEM.
   ///
   /// @param hosts names and addresses; if empty, it is only a client certificate
   public String leaf(Subject subject, List<String> hosts) throws GeneralSecurityException {
-    byte[] signsAndEnciphers = bits(5, new byte[] {(byte) 0xA0});
-    byte[] uses =
-        hosts.isEmpty() ? Der.sequence(CLIENT_AUTH) : Der.sequence(SERVER_AUTH, CLIENT_AUTH);
+    var usage = new KeyUsage(KeyUsage.digitalSignature | KeyUsage.keyEncipherment);
+    KeyPurposeId[] purposes =
+        hosts.isEmpty()
+            ? new KeyPurposeId[] {KeyPurposeId.id_kp_clientAuth}
+            : new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
+    GeneralName[] names = hosts.stream().map(CertificateIssuer::name).toArray(GeneralName[]::new);
     return sign(
         subject,
-        Der.sequence(
-            Der.sequence(KEY_USAGE, CRITICAL, Der.encode(Der.OCTETS, signsAndEnciphers)),
-            Der.sequence(EXTENDED_KEY_USAGE, Der.encode(Der.OCTETS, uses)),
-            Der.sequence(BASIC_CONSTRAINTS, CRITICAL, Der.encode(Der.OCTETS, Der.sequence())),
-            Der.sequence(
-                AUTHORITY_KEY, Der.encode(Der.OCTETS, Der.sequence(Der.encode(KEY_ID, id(name))))),
-            hosts.isEmpty()
-                ? new byte[0]
-                : Der.sequence(ALTERNATIVE_NAMES, Der.encode(Der.OCTETS, names(hosts)))));
+        certificate -> {
+          certificate
+              .addExtension(Extension.keyUsage, true, usage)
+              .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes))
+              .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
+              .addExtension(
+                  Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(id(name)));
+          if (names.length > 0) {
+            certificate.addExtension(
+                Extension.subjectAlternativeName, false, new GeneralNames(names));
+          }
+        });
+  }
+
+  private interface Extensions {
+    void addTo(X509v3CertificateBuilder certificate) throws IOException, GeneralSecurityException;
+  }
+
+  private String sign(Subject subject, Extensions extensions) throws GeneralSecurityException {
+    var certificate =
+        new JcaX509v3CertificateBuilder(
+            name,
+            new BigInteger(SERIAL_BITS, new SecureRandom()),
+            Date.from(subject.from()),
+            Date.from(subject.until()),
+            subject.name(),
+            subject.key());
+    try {
+      extensions.addTo(certificate);
+      var signer = new JcaContentSignerBuilder("SHA256withECDSA").build(key);
+      return Pem.text("CERTIFICATE", certificate.build(signer).getEncoded());
+    } catch (IOException | OperatorCreationException e) {
+      throw new GeneralSecurityException(
+          "cannot issue a certificate for " + subject.name() + ": " + e.getMessage(), e);
+    }
   }
 
   /// Returns a CA's key identifier, which strict clients such as Python's require. It is derived
@@ -91,61 +116,12 @@ public record CertificateIssuer(X500Principal name, PrivateKey key) {
     return MessageDigest.getInstance("SHA-256").digest(authority.getEncoded());
   }
 
-  private String sign(Subject subject, byte[] extensions) throws GeneralSecurityException {
-    byte[] content =
-        Der.sequence(
-            Der.encode(Der.TAGGED, Der.encode(Der.INTEGER, new byte[] {2})),
-            Der.encode(Der.INTEGER, new BigInteger(127, new SecureRandom()).toByteArray()),
-            ECDSA_WITH_SHA256,
-            name.getEncoded(),
-            Der.sequence(date(subject.from()), date(subject.until())),
-            subject.name().getEncoded(),
-            subject.key().getEncoded(),
-            Der.encode(Der.TAGGED | 3, extensions));
-    var signature = Signature.getInstance("SHA256withECDSA");
-    signature.initSign(key);
-    signature.update(content);
-    return Pem.text(
-        "CERTIFICATE", Der.sequence(content, ECDSA_WITH_SHA256, bits(0, signature.sign())));
-  }
-
-  private static byte[] date(Instant instant) {
-    ZonedDateTime time = instant.atZone(ZoneOffset.UTC);
-    boolean isLong = time.getYear() >= YEAR_OF_LONG_DATES;
-    String text =
-        DateTimeFormatter.ofPattern(isLong ? "yyyyMMddHHmmss'Z'" : "yyMMddHHmmss'Z'").format(time);
-    return Der.encode(
-        isLong ? Der.LONG_DATE : Der.SHORT_DATE, text.getBytes(StandardCharsets.US_ASCII));
-  }
-
-  private static byte[] names(List<String> hosts) {
-    var names = new ByteArrayOutputStream();
-    for (String host : hosts) {
-      names.writeBytes(name(host));
-    }
-    return Der.encode(Der.SEQUENCE, names.toByteArray());
-  }
-
-  private static byte[] name(String host) {
+  private static GeneralName name(String host) {
     try {
-      return Der.encode(Der.ADDRESS_NAME, InetAddress.ofLiteral(host).getAddress());
+      byte[] address = InetAddress.ofLiteral(host).getAddress();
+      return new GeneralName(GeneralName.iPAddress, new DEROctetString(address));
     } catch (IllegalArgumentException noAddress) {
-      return Der.encode(Der.HOST_NAME, host.getBytes(StandardCharsets.US_ASCII));
+      return new GeneralName(GeneralName.dNSName, host);
     }
-  }
-
-  private static byte[] bits(int unused, byte[] bytes) {
-    var content = new ByteArrayOutputStream();
-    content.write(unused);
-    content.writeBytes(bytes);
-    return Der.encode(Der.BITS, content.toByteArray());
-  }
-
-  private static byte[] oid(int... bytes) {
-    var content = new ByteArrayOutputStream();
-    for (int value : bytes) {
-      content.write(value);
-    }
-    return Der.encode(Der.OBJECT_ID, content.toByteArray());
   }
 }

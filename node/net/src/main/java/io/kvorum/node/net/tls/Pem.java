@@ -22,7 +22,6 @@ import java.util.regex.Pattern;
 
 /// Reads PEM text: certificates, and unencrypted keys in the common formats.
 ///
-/// The JDK reads only PKCS #8 private keys, so PKCS #1 (RSA) and SEC 1 (EC) keys are converted.
 /// Error messages omit their subject ("holds no certificate"), so that callers can add the file
 /// name.
 public final class Pem {
@@ -32,20 +31,7 @@ public final class Pem {
       Pattern.compile(
           "-----BEGIN ([A-Z0-9 ]+)-----\\s*+(?:[\\w-]++:.*+\\s*+)*+([^-]*+)-----END \\1-----");
 
-  /// 1.2.840.113549.1.1.1 with its NULL parameters: rsaEncryption.
-  private static final byte[] RSA =
-      Der.sequence(
-          Der.encode(
-              Der.OBJECT_ID,
-              new byte[] {0x2A, (byte) 0x86, 0x48, (byte) 0x86, (byte) 0xF7, 0x0D, 1, 1, 1}),
-          new byte[] {0x05, 0x00});
-
-  /// 1.2.840.10045.2.1: ecPublicKey.
-  private static final byte[] EC =
-      Der.encode(Der.OBJECT_ID, new byte[] {0x2A, (byte) 0x86, 0x48, (byte) 0xCE, 0x3D, 2, 1});
-
   private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA");
-  private static final byte[] VERSION = Der.encode(Der.INTEGER, new byte[] {0});
 
   private Pem() {}
 
@@ -82,10 +68,10 @@ public final class Pem {
           return fromPkcs8(bytes(body));
         }
         case "RSA PRIVATE KEY" -> {
-          return fromPkcs8(Der.sequence(VERSION, RSA, Der.encode(Der.OCTETS, bytes(body))));
+          return fromPkcs8(TraditionalKeys.rsaPrivate(bytes(body)));
         }
         case "EC PRIVATE KEY" -> {
-          return fromPkcs8(fromSec1(bytes(body)));
+          return fromPkcs8(TraditionalKeys.ecPrivate(bytes(body)));
         }
         case "ENCRYPTED PRIVATE KEY" ->
             throw new InvalidKeyException(
@@ -109,10 +95,7 @@ public final class Pem {
           return fromX509(bytes(body));
         }
         case "RSA PUBLIC KEY" -> {
-          byte[] key = bytes(body);
-          var withoutUnusedBits = new byte[key.length + 1];
-          System.arraycopy(key, 0, withoutUnusedBits, 1, key.length);
-          return fromX509(Der.sequence(RSA, Der.encode(Der.BITS, withoutUnusedBits)));
+          return fromX509(TraditionalKeys.rsaPublic(bytes(body)));
         }
         case String _ -> {}
       }
@@ -130,20 +113,6 @@ public final class Pem {
     } catch (InvalidKeyException e) {
       throw new CertificateException(e.getMessage(), e);
     }
-  }
-
-  private static byte[] fromSec1(byte[] key) throws InvalidKeyException {
-    try {
-      for (Der.Value part : Der.decode(Der.decode(key).getFirst().content())) {
-        if (part.tag() == Der.PARAMETERS) {
-          return Der.sequence(
-              VERSION, Der.sequence(EC, part.content()), Der.encode(Der.OCTETS, key));
-        }
-      }
-    } catch (IllegalArgumentException e) {
-      throw new InvalidKeyException("holds a damaged EC key", e);
-    }
-    throw new InvalidKeyException("holds an EC key that does not name its curve");
   }
 
   private static PrivateKey fromPkcs8(byte[] encoded) throws InvalidKeyException {

@@ -1,0 +1,222 @@
+package io.kvorum.node.net.tls;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.security.AlgorithmParameters;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertPathValidator;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.PKIXParameters;
+import java.security.cert.TrustAnchor;
+import java.security.cert.X509CertSelector;
+import java.security.cert.X509Certificate;
+import java.security.spec.PSSParameterSpec;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Validates a path by the JDK's PKIX validator, and adds the checks that Go makes and PKIX leaves
+/// out. Above all, PKIX does not look at the anchor: the CA that a path ends in.
+///
+/// A CA with name constraints is treated as the anchor of the certificates below it. PKIX would
+/// take their common names for hosts, and so reject users' certificates.
+///
+/// @param path the leaf, then each certificate's issuer; the last one is trusted
+record PathValidation(List<X509Certificate> path, KeyPurpose purpose) {
+
+  /// The key usage bit `keyCertSign`.
+  private static final int SIGNS_CERTIFICATES = 5;
+
+  private static final String ANY_PURPOSE = "2.5.29.37.0";
+  private static final String NAME_CONSTRAINTS = "2.5.29.30";
+  private static final int DIRECTORY_NAME = 4;
+
+  private static final int HOST_NAME = 2;
+
+  /// The name types of email addresses, URIs and IP addresses.
+  private static final Set<Object> CONSTRAINED_NAMES = Set.of(1, 6, 7);
+
+  private static final int ASCII_TEXT = 0x16;
+  private static final int LENGTH_OF_ONE_BYTE = 0x81;
+
+  private static final Set<String> PROVING_HASHES = Set.of("SHA-256", "SHA-384", "SHA-512");
+  private static final Set<String> PROOFS =
+      Set.of(
+          "SHA256withRSA",
+          "SHA384withRSA",
+          "SHA512withRSA",
+          "SHA256withECDSA",
+          "SHA384withECDSA",
+          "SHA512withECDSA",
+          "Ed25519");
+
+  /// Returns which certificate is invalid and why, or null if the path is valid.
+  @Nullable String refusal() {
+    int validated = 0;
+    for (int i = 0; i < path.size(); i++) {
+      X509Certificate certificate = path.get(i);
+      boolean anchor = i == path.size() - 1 || (i > 0 && hasNameConstraints(certificate));
+      String flaw = problemAt(i);
+      if (flaw == null && anchor) {
+        flaw = problemAsAnchor(i);
+      }
+      if (flaw != null) {
+        return certificate.getSubjectX500Principal() + " " + flaw;
+      }
+      if (anchor) {
+        String refusal = refusalByPkix(path.subList(validated, i), certificate);
+        if (refusal != null) {
+          return refusal;
+        }
+        validated = i;
+      }
+    }
+    return null;
+  }
+
+  private static @Nullable String refusalByPkix(
+      List<X509Certificate> below, X509Certificate anchor) {
+    try {
+      var trusted = new TrustAnchor(anchor.getSubjectX500Principal(), anchor.getPublicKey(), null);
+      var parameters = new PKIXParameters(Set.of(trusted));
+      parameters.setRevocationEnabled(false);
+      parameters.setPolicyQualifiersRejected(false);
+      CertPathValidator.getInstance("PKIX")
+          .validate(CertificateFactory.getInstance("X.509").generateCertPath(below), parameters);
+      return null;
+    } catch (CertPathValidatorException e) {
+      X509Certificate invalid = e.getIndex() < 0 ? anchor : below.get(e.getIndex());
+      return invalid.getSubjectX500Principal()
+          + " "
+          + Objects.requireNonNullElse(problemWithDates(invalid), "is invalid: " + e.getMessage());
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("every JDK has PKIX", e);
+    }
+  }
+
+  /// Checks what PKIX allows anywhere in a path, and Go does not: other purposes, SHA-1, and
+  /// intermediates that pass a limit of the path's length by having their issuer's name.
+  private @Nullable String problemAt(int index) {
+    X509Certificate certificate = path.get(index);
+    boolean trusted = index == path.size() - 1;
+    if (!allowsPurpose(certificate)) {
+      return "has extended key usages without " + purpose.usage;
+    }
+    if (!trusted && !isProof(certificate)) {
+      return "is signed with " + certificate.getSigAlgName() + ", which is insecure";
+    }
+    // Version 1 has no basic constraints. It counts as a CA if it is trusted.
+    int allowedBelow = certificate.getBasicConstraints();
+    if (allowedBelow >= index - 1 || (trusted && certificate.getVersion() < 3)) {
+      return null;
+    }
+    return allowedBelow < 0
+        ? "is not a CA, but has signed another certificate"
+        : "allows only %d intermediate CAs below it (pathlen)".formatted(allowedBelow);
+  }
+
+  private @Nullable String problemAsAnchor(int index) {
+    X509Certificate anchor = path.get(index);
+    boolean[] keyUsage = anchor.getKeyUsage();
+    if (anchor.hasUnsupportedCriticalExtension()) {
+      return "has an unknown critical extension";
+    }
+    if (index > 0 && keyUsage != null && !keyUsage[SIGNS_CERTIFICATES]) {
+      return "has a key usage without keyCertSign, but has signed another certificate";
+    }
+    if (index > 0 && hasNameConstraints(anchor) && !allowsNames(anchor, path.getFirst())) {
+      return "has name constraints that exclude the names of "
+          + path.getFirst().getSubjectX500Principal();
+    }
+    return problemWithDates(anchor);
+  }
+
+  private static @Nullable String problemWithDates(X509Certificate certificate) {
+    Instant from = certificate.getNotBefore().toInstant();
+    Instant until = certificate.getNotAfter().toInstant();
+    Instant now = Instant.now();
+    if (now.isAfter(until)) {
+      return "expired at " + until;
+    }
+    return now.isBefore(from) ? "is valid only from " + from : null;
+  }
+
+  private boolean allowsPurpose(X509Certificate certificate) {
+    try {
+      List<String> usages = certificate.getExtendedKeyUsage();
+      return usages == null || usages.contains(purpose.objectId) || usages.contains(ANY_PURPOSE);
+    } catch (CertificateParsingException unreadable) {
+      return false;
+    }
+  }
+
+  private static boolean hasNameConstraints(X509Certificate authority) {
+    return authority.getExtensionValue(NAME_CONSTRAINTS) != null;
+  }
+
+  /// Whether a certificate's names satisfy a CA's name constraints. As in etcd, the CA's own
+  /// alternative names must satisfy them too.
+  private static boolean allowsNames(X509Certificate authority, X509Certificate certificate) {
+    try {
+      var names = new ArrayList<List<?>>();
+      names.add(List.of(DIRECTORY_NAME, certificate.getSubjectX500Principal().getEncoded()));
+      names.addAll(alternativeNames(certificate));
+      names.addAll(alternativeNames(authority));
+      var selector = new X509CertSelector();
+      selector.setPathToNames(names);
+      return selector.match(authority);
+    } catch (CertificateParsingException | IOException | IndexOutOfBoundsException unreadable) {
+      // The JDK throws on an empty constraint.
+      return false;
+    }
+  }
+
+  private static List<List<?>> alternativeNames(X509Certificate certificate)
+      throws CertificateParsingException {
+    Collection<List<?>> all = certificate.getSubjectAlternativeNames();
+    var names = new ArrayList<List<?>>();
+    for (List<?> name : all == null ? List.<List<?>>of() : all) {
+      if (name.getFirst().equals(HOST_NAME)) {
+        names.add(List.of(HOST_NAME, encoded(String.valueOf(name.get(1)))));
+      } else if (CONSTRAINED_NAMES.contains(name.getFirst())) {
+        names.add(name);
+      }
+    }
+    return names;
+  }
+
+  /// Encodes a host name in DER, because the JDK rejects `*` and `_` in the string form.
+  private static byte[] encoded(String host) {
+    byte[] text = host.getBytes(StandardCharsets.ISO_8859_1);
+    var encoded = new ByteArrayOutputStream();
+    encoded.write(ASCII_TEXT);
+    if (text.length > Byte.MAX_VALUE) {
+      encoded.write(LENGTH_OF_ONE_BYTE);
+    }
+    encoded.write(text.length);
+    encoded.writeBytes(text);
+    return encoded.toByteArray();
+  }
+
+  /// Whether a certificate's signature algorithm is still considered secure.
+  private static boolean isProof(X509Certificate certificate) {
+    if (!certificate.getSigAlgName().equals("RSASSA-PSS")) {
+      return PROOFS.contains(certificate.getSigAlgName());
+    }
+    try {
+      var parameters = AlgorithmParameters.getInstance("RSASSA-PSS");
+      parameters.init(certificate.getSigAlgParams());
+      return PROVING_HASHES.contains(
+          parameters.getParameterSpec(PSSParameterSpec.class).getDigestAlgorithm());
+    } catch (GeneralSecurityException | IOException unreadable) {
+      return false;
+    }
+  }
+}
