@@ -65,6 +65,7 @@
     <logback.version>1.5.32</logback.version>
     <luaj.version>3.0.1</luaj.version>
     <netty.version>4.2.17.Final</netty.version>
+    <nimbus-jose.version>10.10</nimbus-jose.version>
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
     <prometheus.version>1.9.0</prometheus.version>
@@ -221,6 +222,11 @@
         <groupId>at.favre.lib</groupId>
         <artifactId>bcrypt</artifactId>
         <version>${bcrypt.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus-jose.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.code.gson</groupId>

@@ -12,8 +12,17 @@ public final class JsonText {
     return texts.stream().map(JsonText::quote).collect(Collectors.joining(",", "[", "]"));
   }
 
-  /// Quotes a string, and also escapes the characters that are special in HTML.
+  /// Quotes a string, and also escapes the characters that are special in HTML or JavaScript.
   public static String quote(String string) {
+    return quote(string, "<>&\u2028\u2029");
+  }
+
+  /// Quotes a string with only the escapes that JSON requires, as etcd's log does.
+  public static String quotePlainly(String string) {
+    return quote(string, "");
+  }
+
+  private static String quote(String string, String alsoEscaped) {
     var quoted = new StringBuilder(string.length() + 2).append('"');
     for (int i = 0; i < string.length(); i++) {
       char c = string.charAt(i);
@@ -22,9 +31,8 @@ public final class JsonText {
         case '\n' -> quoted.append("\\n");
         case '\r' -> quoted.append("\\r");
         case '\t' -> quoted.append("\\t");
-        case '<', '>', '&', '\u2028', '\u2029' -> quoted.append("\\u%04x".formatted((int) c));
         default -> {
-          if (c < ' ') {
+          if (c < ' ' || alsoEscaped.indexOf(c) >= 0) {
             quoted.append("\\u%04x".formatted((int) c));
           } else {
             quoted.append(c);

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.kvorum.node.core.json.JsonText;
 import io.kvorum.node.ctl.console.ConsoleOutput;
 import java.util.Base64;
 import java.util.List;
@@ -70,19 +71,7 @@ public final class GoJsonWriter {
   }
 
   public GoJsonWriter text(String value) throws ConsoleOutput.Closed {
-    var quoted = new StringBuilder("\"");
-    for (int i = 0; i < value.length(); i++) {
-      char c = value.charAt(i);
-      switch (c) {
-        case '"', '\\' -> quoted.append('\\').append(c);
-        case '\n' -> quoted.append("\\n");
-        case '\r' -> quoted.append("\\r");
-        case '\t' -> quoted.append("\\t");
-        case '<', '>', '&', '\u2028', '\u2029' -> quoted.append("\\u%04x".formatted((int) c));
-        default -> quoted.append(c < ' ' ? "\\u%04x".formatted((int) c) : Character.toString(c));
-      }
-    }
-    return raw(quoted.append('"').toString(), true);
+    return raw(JsonText.quote(value), true);
   }
 
   GoJsonWriter message(Message message) throws ConsoleOutput.Closed {

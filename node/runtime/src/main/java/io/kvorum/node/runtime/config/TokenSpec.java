@@ -50,7 +50,7 @@ public sealed interface TokenSpec {
     if (publicKey.isEmpty() && privateKey.isEmpty()) {
       throw failure(text, "a key is required: pub-key to verify tokens, priv-key to issue them");
     }
-    if (method.family() == SignMethod.Family.HMAC && privateKey.isEmpty()) {
+    if (method.isShared() && privateKey.isEmpty()) {
       throw failure(text, name + " requires priv-key, the file with the shared secret");
     }
     return new Jwt(publicKey, privateKey, method, ttl(text, options));

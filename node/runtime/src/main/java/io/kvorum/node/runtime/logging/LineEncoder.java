@@ -4,6 +4,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
+import io.kvorum.node.core.json.JsonText;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -55,16 +56,16 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
   private static void json(StringBuilder line, ILoggingEvent event) {
     line.append("{\"level\":\"").append(level(event)).append("\",\"ts\":\"").append(time(event));
     line.append("\",\"logger\":");
-    appendText(line, shortName(event.getLoggerName()));
+    line.append(JsonText.quotePlainly(shortName(event.getLoggerName())));
     line.append(",\"caller\":\"").append(caller(event)).append("\",\"msg\":");
-    appendText(line, event.getFormattedMessage());
+    line.append(JsonText.quotePlainly(event.getFormattedMessage()));
     for (KeyValuePair pair : pairs(event)) {
       line.append(',');
       appendPair(line, pair, ":");
     }
     if (event.getThrowableProxy() != null) {
       line.append(",\"error\":");
-      appendText(line, ThrowableProxyUtil.asString(event.getThrowableProxy()));
+      line.append(JsonText.quotePlainly(ThrowableProxyUtil.asString(event.getThrowableProxy())));
     }
     line.append('}');
   }
@@ -93,13 +94,13 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
   }
 
   private static void appendPair(StringBuilder line, KeyValuePair pair, String colon) {
-    appendText(line, pair.key);
+    line.append(JsonText.quotePlainly(pair.key));
     line.append(colon);
     switch (pair.value) {
       case Number number -> line.append(number);
       case Boolean truth -> line.append(truth);
       case null -> line.append("null");
-      case Object value -> appendText(line, value.toString());
+      case Object value -> line.append(JsonText.quotePlainly(value.toString()));
     }
   }
 
@@ -128,26 +129,5 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
   /// Returns the last segment of a logger's name.
   private static String shortName(String logger) {
     return logger.substring(logger.lastIndexOf('.') + 1);
-  }
-
-  private static void appendText(StringBuilder line, String text) {
-    line.append('"');
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      switch (c) {
-        case '"', '\\' -> line.append('\\').append(c);
-        case '\n' -> line.append("\\n");
-        case '\t' -> line.append("\\t");
-        case '\r' -> line.append("\\r");
-        default -> {
-          if (c < ' ') {
-            line.append(String.format("\\u%04x", (int) c));
-          } else {
-            line.append(c);
-          }
-        }
-      }
-    }
-    line.append('"');
   }
 }

@@ -1,5 +1,21 @@
 package io.kvorum.node.server.auth;
 
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JOSEObjectType;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.JWSObject;
+import com.nimbusds.jose.JWSSigner;
+import com.nimbusds.jose.JWSVerifier;
+import com.nimbusds.jose.Payload;
+import com.nimbusds.jose.crypto.ECDSASigner;
+import com.nimbusds.jose.crypto.ECDSAVerifier;
+import com.nimbusds.jose.crypto.MACSigner;
+import com.nimbusds.jose.crypto.MACVerifier;
+import com.nimbusds.jose.crypto.RSASSASigner;
+import com.nimbusds.jose.crypto.RSASSAVerifier;
+import com.nimbusds.jose.crypto.opts.AllowWeakRSAKey;
+import com.nimbusds.jose.util.Base64URL;
 import io.kvorum.node.net.tls.PemFile;
 import io.kvorum.node.runtime.config.SignMethod;
 import io.kvorum.node.runtime.config.StartFailure;
@@ -7,54 +23,82 @@ import io.kvorum.node.runtime.config.TokenSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.Key;
-import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.PublicKey;
-import java.security.Signature;
-import java.security.SignatureException;
-import java.security.spec.MGF1ParameterSpec;
-import java.security.spec.PSSParameterSpec;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
+import java.security.interfaces.ECPrivateKey;
+import java.security.interfaces.ECPublicKey;
+import java.security.interfaces.RSAPrivateKey;
+import java.security.interfaces.RSAPublicKey;
+import java.text.ParseException;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Signs and verifies with the keys of JSON web tokens.
 final class JwtKeys {
-  private static final byte[] PROBE = {1, 2, 3};
 
-  private final SignMethod method;
-  private final @Nullable Key signing;
-  private final Key verifying;
+  /// HMAC fills a shorter secret with zeros to its block size, which is at least this.
+  private static final int HMAC_BLOCK_BYTES = 64;
 
-  private JwtKeys(SignMethod method, @Nullable Key signing, Key verifying) {
-    this.method = method;
-    this.signing = signing;
-    this.verifying = verifying;
+  private final JWSAlgorithm algorithm;
+  private final @Nullable JWSSigner signer;
+  private final JWSVerifier verifier;
+
+  private JwtKeys(SignMethod method, @Nullable JWSSigner signer, JWSVerifier verifier) {
+    this.algorithm = JWSAlgorithm.parse(method.name());
+    this.signer = signer;
+    this.verifier = verifier;
   }
 
   /// Reads the files and checks that the keys fit the method and each other.
   static JwtKeys read(TokenSpec.Jwt spec) {
-    if (spec.method().family() == SignMethod.Family.HMAC) {
-      var secret = new SecretKeySpec(secret(spec.privateKeyFile()), macName(spec.method()));
-      return new JwtKeys(spec.method(), secret, secret);
+    try {
+      JwtKeys keys = spec.method().isShared() ? shared(spec) : pair(spec);
+      keys.requireFit();
+      return keys;
+    } catch (JOSEException | ParseException | IllegalArgumentException e) {
+      throw StartFailure.configuration(
+          "--auth-token: the key cannot be used with sign-method=%s: %s"
+              .formatted(spec.method(), e.getMessage()));
     }
+  }
+
+  /// Nimbus refuses the short secrets that etcd takes. Filling them changes no signature.
+  private static JwtKeys shared(TokenSpec.Jwt spec) throws JOSEException {
+    byte[] secret = secret(spec.privateKeyFile());
+    byte[] filled = Arrays.copyOf(secret, Math.max(secret.length, HMAC_BLOCK_BYTES));
+    return new JwtKeys(spec.method(), new MACSigner(filled), new MACVerifier(filled));
+  }
+
+  private static JwtKeys pair(TokenSpec.Jwt spec) throws JOSEException {
     String file = spec.privateKeyFile();
-    PrivateKey signing =
-        file.isEmpty()
-            ? null
-            : PemFile.read("--auth-token priv-key", file, StartFailure::configuration).key();
+    JWSSigner signer = file.isEmpty() ? null : signer(pem("priv-key", file).key());
     PublicKey verifying =
         spec.publicKeyFile().isEmpty()
-            ? PemFile.read("--auth-token priv-key", file, StartFailure::configuration)
-                .publicKeyOfPrivate()
-            : PemFile.read(
-                    "--auth-token pub-key", spec.publicKeyFile(), StartFailure::configuration)
-                .publicKey();
-    var keys = new JwtKeys(spec.method(), signing, verifying);
-    keys.requireFit();
-    return keys;
+            ? pem("priv-key", file).publicKeyOfPrivate()
+            : pem("pub-key", spec.publicKeyFile()).publicKey();
+    return new JwtKeys(spec.method(), signer, verifier(verifying));
+  }
+
+  private static PemFile pem(String option, String file) {
+    return PemFile.read("--auth-token " + option, file, StartFailure::configuration);
+  }
+
+  private static JWSSigner signer(PrivateKey key) throws JOSEException {
+    return switch (key) {
+      case ECPrivateKey ec -> new ECDSASigner(ec);
+      case RSAPrivateKey rsa -> new RSASSASigner(rsa, Set.of(AllowWeakRSAKey.getInstance()));
+      default -> new Ed25519Key(key);
+    };
+  }
+
+  private static JWSVerifier verifier(PublicKey key) throws JOSEException {
+    return switch (key) {
+      case ECPublicKey ec -> new ECDSAVerifier(ec);
+      case RSAPublicKey rsa -> new RSASSAVerifier(rsa);
+      default -> new Ed25519Key(key);
+    };
   }
 
   private static byte[] secret(String file) {
@@ -70,85 +114,33 @@ final class JwtKeys {
     throw StartFailure.configuration("--auth-token priv-key=" + file + ": is empty");
   }
 
-  private void requireFit() {
-    try {
-      if (signing == null) {
-        signature().initVerify((PublicKey) verifying);
-      } else if (!verify(PROBE, sign(PROBE))) {
-        throw StartFailure.configuration("--auth-token: pub-key and priv-key do not match");
-      }
-    } catch (GeneralSecurityException | IllegalStateException e) {
-      throw StartFailure.configuration(
-          "--auth-token: the key cannot be used with sign-method="
-              + method
-              + ": "
-              + e.getMessage());
+  private void requireFit() throws JOSEException, ParseException {
+    if (!verifier.supportedJWSAlgorithms().contains(algorithm)) {
+      throw new JOSEException("it is a key for " + verifier.supportedJWSAlgorithms());
+    }
+    if (canSign() && !isGenuine(JWSObject.parse(sign(new Payload("probe"))))) {
+      throw StartFailure.configuration("--auth-token: pub-key and priv-key do not match");
     }
   }
 
   boolean canSign() {
-    return signing != null;
+    return signer != null;
   }
 
-  byte[] sign(byte[] content) {
-    try {
-      if (method.family() == SignMethod.Family.HMAC) {
-        return mac(content);
-      }
-      Signature signature = signature();
-      signature.initSign((PrivateKey) signing);
-      signature.update(content);
-      return signature.sign();
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("cannot sign with " + method, e);
-    }
+  /// Returns the token with these claims.
+  String sign(Payload claims) throws JOSEException {
+    var header = new JWSHeader.Builder(algorithm).type(JOSEObjectType.JWT).build();
+    var token = new JWSObject(header, claims);
+    token.sign(Objects.requireNonNull(signer));
+    return token.serialize();
   }
 
-  boolean verify(byte[] content, byte[] signed) {
-    try {
-      if (method.family() == SignMethod.Family.HMAC) {
-        return MessageDigest.isEqual(mac(content), signed);
-      }
-      Signature signature = signature();
-      signature.initVerify((PublicKey) verifying);
-      signature.update(content);
-      return signature.verify(signed);
-    } catch (SignatureException malformed) {
-      return false;
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("cannot verify with " + method, e);
-    }
-  }
-
-  private byte[] mac(byte[] content) throws GeneralSecurityException {
-    Mac mac = Mac.getInstance(macName(method));
-    mac.init(verifying);
-    return mac.doFinal(content);
-  }
-
-  private static String macName(SignMethod method) {
-    return "HmacSHA" + method.bits();
-  }
-
-  private Signature signature() throws GeneralSecurityException {
-    int bits = method.bits();
-    return switch (method.family()) {
-      case RSA -> Signature.getInstance("SHA" + bits + "withRSA");
-      case ECDSA -> Signature.getInstance("SHA" + bits + "withECDSAinP1363Format");
-      case EDDSA -> Signature.getInstance("Ed25519");
-      case RSA_PSS -> {
-        Signature signature = Signature.getInstance("RSASSA-PSS");
-        String hash = "SHA-" + bits;
-        signature.setParameter(
-            new PSSParameterSpec(
-                hash,
-                "MGF1",
-                new MGF1ParameterSpec(hash),
-                bits / Byte.SIZE,
-                PSSParameterSpec.TRAILER_FIELD_BC));
-        yield signature;
-      }
-      case HMAC -> throw new GeneralSecurityException("a secret does not sign");
-    };
+  /// Whether the token is signed with the configured algorithm and key. Nimbus skips stray
+  /// characters in a signature, and etcd refuses them.
+  boolean isGenuine(JWSObject token) throws JOSEException {
+    Base64URL signature = token.getSignature();
+    return algorithm.equals(token.getHeader().getAlgorithm())
+        && Base64URL.encode(signature.decode()).equals(signature)
+        && token.verify(verifier);
   }
 }

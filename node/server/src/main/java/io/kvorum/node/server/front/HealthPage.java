@@ -1,5 +1,6 @@
 package io.kvorum.node.server.front;
 
+import io.kvorum.node.core.json.JsonText;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.kvorum.node.runtime.http.HttpCall;
 import io.kvorum.node.server.metrics.HealthCounts;
@@ -53,24 +54,6 @@ final class HealthPage {
   private HttpAnswer unhealthy(String reason) {
     counts.health(false);
     return HttpAnswer.of(
-        503, HttpAnswer.TEXT, "{\"health\":\"false\",\"reason\":" + quoted(reason) + "}");
-  }
-
-  private static String quoted(String text) {
-    var json = new StringBuilder("\"");
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      switch (c) {
-        case '"', '\\' -> json.append('\\').append(c);
-        default -> {
-          if (c < ' ') {
-            json.append("\\u%04x".formatted((int) c));
-          } else {
-            json.append(c);
-          }
-        }
-      }
-    }
-    return json.append('"').toString();
+        503, HttpAnswer.TEXT, "{\"health\":\"false\",\"reason\":" + JsonText.quote(reason) + "}");
   }
 }

@@ -2,6 +2,7 @@ package io.kvorum.node.server.gateway;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.kvorum.node.core.json.JsonText;
 import io.kvorum.node.runtime.http.HttpAnswer;
 import io.netty.handler.codec.http.HttpResponseStatus;
 
@@ -13,7 +14,7 @@ final class HttpErrors {
 
   /// The response to a call that failed before anything was sent.
   static HttpAnswer answer(Status status) {
-    String text = MessageWriter.quoted(text(status));
+    String text = JsonText.quote(text(status));
     return HttpAnswer.of(
         httpStatus(status.getCode()),
         HttpAnswer.JSON,
@@ -29,8 +30,8 @@ final class HttpErrors {
             .formatted(
                 status.getCode().value(),
                 code,
-                MessageWriter.quoted(text(status)),
-                MessageWriter.quoted(HttpResponseStatus.valueOf(code).reasonPhrase()),
+                JsonText.quote(text(status)),
+                JsonText.quote(HttpResponseStatus.valueOf(code).reasonPhrase()),
                 status.getCode().value()));
   }
 

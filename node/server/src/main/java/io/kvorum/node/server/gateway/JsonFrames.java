@@ -34,7 +34,7 @@ final class JsonFrames {
   byte @Nullable [] poll() throws TooLongException {
     while (at < piece.length) {
       byte character = piece[at];
-      if (length == 0 && JsonReader.isBlank(character)) {
+      if (length == 0 && isBlank(character)) {
         at++;
         continue;
       }
@@ -65,7 +65,11 @@ final class JsonFrames {
     return length > 0
         && depth == 0
         && !inString
-        && (JsonReader.isBlank(next) || next == '{' || next == '[' || next == '"');
+        && (isBlank(next) || next == '{' || next == '[' || next == '"');
+  }
+
+  private static boolean isBlank(byte character) {
+    return character == ' ' || character == '\n' || character == '\r' || character == '\t';
   }
 
   private boolean isComplete(byte character) {

@@ -6,6 +6,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageOrBuilder;
 import io.kvorum.node.core.invariant.Invariant;
+import io.kvorum.node.core.json.JsonText;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -32,28 +33,6 @@ final class MessageWriter {
     writer.message(message);
     writer.ascii("}\n");
     return writer.out.toByteString();
-  }
-
-  /// Returns the text as a JSON string.
-  static String quoted(String text) {
-    var quoted = new StringBuilder("\"");
-    for (int i = 0; i < text.length(); i++) {
-      char unit = text.charAt(i);
-      switch (unit) {
-        case '"', '\\' -> quoted.append('\\').append(unit);
-        case '\n' -> quoted.append("\\n");
-        case '\r' -> quoted.append("\\r");
-        case '\t' -> quoted.append("\\t");
-        default -> {
-          if (unit < ' ') {
-            quoted.append("\\u%04x".formatted((int) unit));
-          } else {
-            quoted.append(unit);
-          }
-        }
-      }
-    }
-    return quoted.append('"').toString();
   }
 
   private void message(MessageOrBuilder message) {
@@ -91,7 +70,7 @@ final class MessageWriter {
   private void value(FieldDescriptor field, Object value) {
     switch (field.getType()) {
       case MESSAGE -> message((Message) value);
-      case STRING -> write(quoted((String) value).getBytes(StandardCharsets.UTF_8));
+      case STRING -> write(JsonText.quote((String) value).getBytes(StandardCharsets.UTF_8));
       case BYTES -> bytes((ByteString) value);
       case BOOL, INT32 -> ascii(value.toString());
       case UINT32 -> ascii(Integer.toUnsignedString((int) value));

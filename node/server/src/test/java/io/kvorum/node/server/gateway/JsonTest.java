@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.kvorum.node.proto.etcd.AuthUserAddRequest;
 import io.kvorum.node.proto.etcd.HashResponse;
 import io.kvorum.node.proto.etcd.RangeRequest;
 import io.kvorum.node.proto.etcd.StatusResponse;
@@ -62,7 +63,7 @@ final class JsonTest {
           try {
             var _ = MessageReader.read(json, message.getDefaultInstanceForType());
           } catch (MalformedBodyException refused) {
-            assertThat(refused).hasMessageStartingWith("invalid JSON at byte ");
+            assertThat(refused).hasMessageStartingWith("invalid JSON at ");
           }
         });
   }
@@ -144,16 +145,15 @@ final class JsonTest {
         "{\"limit\":1e-999999999} | invalid value for the field limit",
         "{\"limit\":\"\"} | invalid value for the field limit",
         "{\"limit\":true} | invalid value for the field limit",
-        "{\"limit\":01} | expected ,",
+        "{\"limit\":01} | syntax error",
         "{\"sort_order\":\"descend\"} | invalid value for the field sort_order",
         "{\"keys_only\":\"true\"} | invalid value for the field keys_only",
         "{\"key\":\"%\"} | the field key is not base64",
         "{\"key\":\"Zg==\",\"key\":\"Zg==\"} | the field key is given twice",
-        "{\"key\":\"Zg==\",} | expected \"",
-        "{\"key\" \"Zg==\"} | expected :",
-        "{key:\"Zg==\"} | expected \"",
-        "{\"key\":\"\\uD800\"} | half a surrogate pair",
-        "{\"key\":\"Zg== | unexpected end in a string",
+        "{\"key\":\"Zg==\",} | syntax error",
+        "{\"key\" \"Zg==\"} | syntax error",
+        "{key:\"Zg==\"} | syntax error",
+        "{\"key\":\"Zg== | unexpected end",
         "{\"key\": | unexpected end",
         "[] | expected {",
         "null | expected {",
@@ -171,6 +171,18 @@ final class JsonTest {
       actual = refused.getMessage();
     }
     assertThat(actual).contains(expected);
+  }
+
+  @Test
+  void textThatIsNotUnicode_isRefused() {
+    var user = AuthUserAddRequest.getDefaultInstance();
+    byte[] halfAPair = "{\"name\":\"\\uD800\"}".getBytes(StandardCharsets.US_ASCII);
+    byte[] latin = "{\"name\":\"ä\"}".getBytes(StandardCharsets.ISO_8859_1);
+
+    assertThatThrownBy(() -> MessageReader.read(halfAPair, user))
+        .hasMessageEndingWith("half a surrogate pair in the field name");
+    assertThatThrownBy(() -> MessageReader.read(latin, user))
+        .hasMessage("invalid JSON at byte 9: not UTF-8");
   }
 
   @Test
