@@ -1586,11 +1586,6 @@ spec:
               selector:
                 description: Label selector of the members' Pods.
                 type: string
-              tlsDefaults:
-                description: True if the defaults of spec.tls apply. It is false for
-                  a cluster created by an operator older than 0.1.0, until its spec
-                  is edited.
-                type: boolean
               verdict:
                 description: 'Overall health in one word: Healthy, Working (a change
                   is in progress), Degraded, Stalled, Down, Unknown or Hibernated.'

@@ -71,10 +71,6 @@ public record StoreClusterStatus(
                 + " cluster loses quorum.")
         @Nullable Integer mayFail,
     @JsonPropertyDescription(
-            "True if the defaults of spec.tls apply. It is false for a cluster created by"
-                + " an operator older than 0.1.0, until its spec is edited.")
-        @Nullable Boolean tlsDefaults,
-    @JsonPropertyDescription(
             "Internal: the last Pod settings that worked, as JSON. The operator uses them"
                 + " to recreate a lost Pod while the current settings are invalid.")
         @Nullable String acceptedPod,
@@ -96,5 +92,5 @@ public record StoreClusterStatus(
   public static final StoreClusterStatus EMPTY =
       new StoreClusterStatus(
           null, null, null, null, null, null, null, null, null, null, null, null, null, null, null,
-          null, null, null, null, null, null, null, null, null, null, null, null, null);
+          null, null, null, null, null, null, null, null, null, null, null, null);
 }

@@ -196,9 +196,6 @@ public final class Ownership {
     labels.put(Labels.CLUSTER_UID, settings.uid());
     if (object instanceof PersistentVolumeClaim) {
       labels.remove(Labels.INSTANCE);
-      if (settings.tlsDefaults()) {
-        labels.put(Labels.TLS_DEFAULTS, "true");
-      }
     }
     recent.wrote(
         patch(

@@ -67,7 +67,7 @@ final class ApiSnapshot implements ObjectCache, MemberStatusSource {
   }
 
   ClusterSettings settings(StoreCluster cluster) {
-    return ClusterSettings.of(cluster, all(PersistentVolumeClaim.class))
+    return ClusterSettings.of(cluster)
         .onOpenShift(openShift.isDetected())
         .under(new PodPolicy(defaultRepository(), List.of(), true));
   }

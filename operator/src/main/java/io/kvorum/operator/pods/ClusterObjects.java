@@ -150,8 +150,6 @@ public final class ClusterObjects {
             metadata(settings, member)
                 .addToAnnotations(Labels.PEER_SCHEME, peerScheme.text())
                 .addToLabels(Labels.MEMBER, member)
-                .addToLabels(
-                    settings.tlsDefaults() ? Map.of(Labels.TLS_DEFAULTS, "true") : Map.of())
                 .removeFromLabels(Labels.INSTANCE)
                 .withOwnerReferences(List.of())
                 .build())
@@ -180,7 +178,6 @@ public final class ClusterObjects {
   public static boolean isMarked(ClusterSettings settings, PersistentVolumeClaim volume) {
     return !isOwned(settings, volume)
         && Labels.hasClusterLabels(settings, volume)
-        && (Labels.hasTlsDefaults(volume) || !settings.tlsDefaults())
         && !volume.getMetadata().getLabels().containsKey(Labels.INSTANCE);
   }
 

@@ -1,6 +1,5 @@
 package io.kvorum.operator.pods;
 
-import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.kvorum.crds.BootstrapSpec;
@@ -13,7 +12,6 @@ import io.kvorum.crds.ServiceSpec;
 import io.kvorum.crds.StorageSpec;
 import io.kvorum.crds.StoreCluster;
 import io.kvorum.crds.StoreClusterSpec;
-import io.kvorum.crds.StoreClusterStatus;
 import io.kvorum.crds.TlsPlaneSpec;
 import io.kvorum.crds.TlsSpec;
 import io.kvorum.node.net.time.GoDuration;
@@ -50,7 +48,6 @@ public final class ClusterSettings {
   private final Naming naming;
   private final String uid;
   private final StoreClusterSpec spec;
-  private final boolean tlsDefaults;
   private final String trust;
   private final boolean openShift;
   private final PodPolicy policy;
@@ -59,20 +56,18 @@ public final class ClusterSettings {
   private @Nullable DesiredState desired;
 
   public ClusterSettings(Naming naming, String uid, StoreClusterSpec spec) {
-    this(naming, uid, spec, true, "", false, PodPolicy.DEFAULT);
+    this(naming, uid, spec, "", false, PodPolicy.DEFAULT);
   }
 
   private ClusterSettings(
       Naming naming,
       String uid,
       StoreClusterSpec spec,
-      boolean tlsDefaults,
       String trust,
       boolean openShift,
       PodPolicy policy) {
     this.openShift = openShift;
     this.policy = policy;
-    this.tlsDefaults = tlsDefaults;
     this.trust = trust;
     this.naming = naming;
     this.uid = uid;
@@ -80,46 +75,14 @@ public final class ClusterSettings {
   }
 
   public static ClusterSettings of(StoreCluster cluster) {
-    return of(cluster, List.of());
-  }
-
-  /// Creates the settings. `volumes` are the claims that are labelled with the cluster's name.
-  public static ClusterSettings of(StoreCluster cluster, List<PersistentVolumeClaim> volumes) {
     var metadata = cluster.getMetadata();
     return new ClusterSettings(
         new Naming(metadata.getName(), metadata.getNamespace()),
         Objects.requireNonNullElse(metadata.getUid(), ""),
         cluster.getSpec(),
-        hasTlsDefaults(cluster, volumes),
         "",
         false,
         PodPolicy.DEFAULT);
-  }
-
-  /// A cluster that has not responded yet may be adopting a previous cluster's data, and must then
-  /// keep that cluster's peer scheme. The volumes record whether the TLS defaults applied.
-  private static boolean hasTlsDefaults(StoreCluster cluster, List<PersistentVolumeClaim> volumes) {
-    StoreClusterStatus status = cluster.getStatus();
-    StorageSpec storage = cluster.getSpec().storage();
-    boolean unheard = status == null || status.clusterID() == null;
-    boolean takesOver = unheard && (storage == null || !"Ignore".equals(storage.existingVolumes()));
-    List<PersistentVolumeClaim> own =
-        volumes.stream()
-            .filter(volume ->
-                takesOver || Labels.clusterOf(volume).equals(cluster.getMetadata().getUid()))
-            .toList();
-    if (own.stream().anyMatch(Labels::hasTlsDefaults)) {
-      return true;
-    }
-    return (status == null || unheard)
-        ? own.isEmpty()
-        : Boolean.TRUE.equals(status.tlsDefaults()) || isEdited(cluster, status);
-  }
-
-  /// A deletion also increments the generation, but is not an edit.
-  private static boolean isEdited(StoreCluster cluster, StoreClusterStatus status) {
-    return !cluster.isMarkedForDeletion()
-        && !Objects.equals(status.observedGeneration(), cluster.getMetadata().getGeneration());
   }
 
   /// Returns `this` if `next` is equal, to keep the cached desired state. Otherwise returns `next`.
@@ -127,7 +90,6 @@ public final class ClusterSettings {
     return naming.equals(next.naming)
             && uid.equals(next.uid)
             && spec.equals(next.spec)
-            && tlsDefaults == next.tlsDefaults
             && trust.equals(next.trust)
             && openShift == next.openShift
             && policy.equals(next.policy)
@@ -141,7 +103,6 @@ public final class ClusterSettings {
         naming,
         uid,
         spec,
-        tlsDefaults,
         authorities.isEmpty() ? "" : ContentHash.hash(authorities),
         openShift,
         policy);
@@ -149,7 +110,7 @@ public final class ClusterSettings {
 
   /// A copy with the given OpenShift setting.
   public ClusterSettings onOpenShift(boolean openShift) {
-    return new ClusterSettings(naming, uid, spec, tlsDefaults, trust, openShift, policy);
+    return new ClusterSettings(naming, uid, spec, trust, openShift, policy);
   }
 
   /// Whether the platform is OpenShift, which assigns each Pod's user and volume group itself.
@@ -159,7 +120,7 @@ public final class ClusterSettings {
 
   /// A copy with the given operator-wide policy.
   public ClusterSettings under(PodPolicy decided) {
-    return new ClusterSettings(naming, uid, spec, tlsDefaults, trust, openShift, decided);
+    return new ClusterSettings(naming, uid, spec, trust, openShift, decided);
   }
 
   PodPolicy policy() {
@@ -180,7 +141,7 @@ public final class ClusterSettings {
   public ClusterSettings ofPodText(String text) {
     OfPod pod = Serialization.unmarshal(text, OfPod.class);
     return new ClusterSettings(
-        naming, uid, pod.spec(), tlsDefaults, pod.trust(), openShift, policy.withoutLimits());
+        naming, uid, pod.spec(), pod.trust(), openShift, policy.withoutLimits());
   }
 
   /// The fields of the spec that affect Pods, with `tls` in place of `spec.tls`. Editing one of
@@ -206,11 +167,6 @@ public final class ClusterSettings {
   /// needs a new Pod when they change. Empty for other images, and while the CAs are unknown.
   String trustAtStart() {
     return upstreamEtcd() ? trust : "";
-  }
-
-  /// False for a cluster that was created before TLS became the default, until its spec is edited.
-  public boolean tlsDefaults() {
-    return tlsDefaults;
   }
 
   public Naming naming() {
@@ -391,7 +347,7 @@ public final class ClusterSettings {
       return "None".equals(given.source()) ? null : given;
     }
     boolean byDefault = plane == Plane.PEER || (tls != null && tls.peer() == null);
-    return tlsDefaults && byDefault ? BY_OPERATOR : null;
+    return byDefault ? BY_OPERATOR : null;
   }
 
   /// Whether connections on the plane must present a client certificate.

@@ -61,9 +61,6 @@ public final class Labels {
   /// manifests.
   public static final String INSTANCE = "app.kubernetes.io/instance";
 
-  /// Marks the volumes of a cluster that uses the defaults of `spec.tls`.
-  public static final String TLS_DEFAULTS = "kvorum.io/tls-defaults";
-
   private Labels() {}
 
   /// The members that a StoreCluster's annotation asks to hold.
@@ -73,10 +70,6 @@ public final class Labels {
         .map(String::strip)
         .filter(name -> !name.isEmpty())
         .collect(Collectors.toUnmodifiableSet());
-  }
-
-  static boolean hasTlsDefaults(HasMetadata volume) {
-    return volume.getMetadata().getLabels().containsKey(TLS_DEFAULTS);
   }
 
   /// Whether these labels identify this cluster, and not a previous cluster with the same name.

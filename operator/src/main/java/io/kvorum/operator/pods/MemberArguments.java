@@ -166,8 +166,7 @@ public final class MemberArguments {
   }
 
   /// Tells Kvorum's member its memory request, by which it sizes its caches. The kubelet fills it
-  /// in, because an admission plugin may set or change the request. It is a variable, because an
-  /// older member would refuse to start with an unknown flag.
+  /// in, because an admission plugin may set or change the request.
   List<EnvVar> memoryRequest() {
     if (settings.upstreamEtcd()) {
       return List.of();

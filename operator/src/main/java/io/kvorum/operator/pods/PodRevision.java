@@ -26,10 +26,7 @@ public final class PodRevision {
     }
     String written = annotations.get(Labels.SPEC);
     for (Scheme scheme : Scheme.values()) {
-      // Operator versions without certificate bundles hashed spec.tls as written.
-      if (specHash(settings, scheme, tlsOfPods(settings)).equals(written)
-          || (!settings.tlsDefaults()
-              && specHash(settings, scheme, settings.spec().tls()).equals(written))) {
+      if (specHash(settings, scheme).equals(written)) {
         return settings.desired().templates().of(scheme);
       }
     }
@@ -48,20 +45,15 @@ public final class PodRevision {
             null, null, settings.asksForCertificates(plane) ? "Required" : "None", null);
   }
 
-  /// The hash of the spec fields that affect Pods.
-  private static String specHash(
-      ClusterSettings settings, Scheme peerScheme, @Nullable TlsSpec tls) {
-    return ContentHash.hash(List.of(peerScheme, settings.specOfPods(tls)));
-  }
-
   /// The hash of the Pod template, without a member's identity and initial cluster.
   static String hash(ClusterSettings settings, Scheme peerScheme) {
     return ContentHash.hash(
         new PodTemplate(settings, peerScheme).build(PodTemplate.placeholderPod(peerScheme), ""));
   }
 
-  /// The value of the annotation [Labels#SPEC] for a new Pod.
+  /// The value of the annotation [Labels#SPEC] for a new Pod: the hash of the spec fields that
+  /// affect Pods.
   static String specHash(ClusterSettings settings, Scheme peerScheme) {
-    return specHash(settings, peerScheme, tlsOfPods(settings));
+    return ContentHash.hash(List.of(peerScheme, settings.specOfPods(tlsOfPods(settings))));
   }
 }

@@ -142,8 +142,7 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
     ResourceID id = ResourceID.fromResource(cached);
     StoreCluster cluster = newest(id, cached);
     String namespace = cluster.getMetadata().getNamespace();
-    ClusterSettings settings =
-        ClusterSettings.of(cluster, informers.volumes(namespace, id.getName())).under(podPolicy);
+    ClusterSettings settings = ClusterSettings.of(cluster).under(podPolicy);
     if (context.isPrimaryResourceDeleted() || cluster.isMarkedForDeletion()) {
       forget(id);
       observer.forget(settings.uid());
@@ -228,7 +227,6 @@ public final class ClusterReconciler implements Reconciler<StoreCluster> {
         status.verdict(),
         status.readyReplicas(),
         status.votingMembers(),
-        status.tlsDefaults(),
         status.acceptedPod(),
         status.highestRevision(),
         Objects.requireNonNullElse(status.conditions(), List.<Condition>of()).stream()

@@ -90,7 +90,6 @@ public final class StatusBuilder {
         cluster.hasQuorum()
             ? Integer.valueOf(cluster.healthyVoters() - (cluster.voters() / 2 + 1))
             : null,
-        settings.tlsDefaults(),
         acceptedPod(),
         featureLevel(),
         OriginMapper.text(origin.restore()),

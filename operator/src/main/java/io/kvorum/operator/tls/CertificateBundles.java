@@ -10,7 +10,6 @@ import io.kvorum.operator.pods.ApiRejection;
 import io.kvorum.operator.pods.ClusterSettings;
 import io.kvorum.operator.pods.Labels;
 import io.kvorum.operator.pods.Plane;
-import io.kvorum.operator.pods.PodTemplate;
 import io.kvorum.operator.store.MemberEndpoint.Certificates;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
@@ -52,7 +51,7 @@ public final class CertificateBundles {
   /// Performs the next step for each plane, unless the cluster is paused. A failure is returned
   /// instead of thrown, so that member repairs continue.
   public TlsState keep(ClusterSettings settings, List<Pod> pods, Instant now) {
-    List<Object> asked = List.of(settings.uid(), settings.spec(), settings.tlsDefaults());
+    List<Object> asked = List.of(settings.uid(), settings.spec());
     if (!asked.equals(subject)) {
       since = now;
     } else if (Duration.between(lastChecked, now).abs().compareTo(cacheTtl()) < 0) {
@@ -153,15 +152,6 @@ public final class CertificateBundles {
 
     /// Performs the next write, and returns what the rotation is waiting for.
     private String advance(TlsPlaneSpec spec) throws GeneralSecurityException {
-      // Pods that predate bundles mount the source directly, so the bundle starts as a copy of it.
-      for (Pod pod : pods) {
-        String mounted = PodTemplate.secret(pod, plane);
-        if (bundle == null
-            && !mounted.isEmpty()
-            && fault(secrets.read(mounted), List.of()).isEmpty()) {
-          write(secrets.read(mounted));
-        }
-      }
       Certificates source = source(spec);
       if (spec.issuerRef() != null && source.pem("tls.crt").isEmpty()) {
         String words =

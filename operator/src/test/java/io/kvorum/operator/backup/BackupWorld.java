@@ -90,7 +90,6 @@ final class BackupWorld implements AutoCloseable {
         spec: {version: '1', %s}
         status:
           clusterID: c1
-          tlsDefaults: true
           conditions: [{type: QuorumHealthy, status: 'True'}]
           members:
             - {name: demo-1, role: Leader, healthy: true}

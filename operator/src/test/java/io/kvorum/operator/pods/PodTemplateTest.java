@@ -46,7 +46,7 @@ final class PodTemplateTest {
   }
 
   @Test
-  void memoryRequest_reachesNewPods_andRestartsNoOldOne() {
+  void memoryRequest_reachesTheMember() {
     ClusterSettings settings = settings("u1", "1");
     Pod pod = podOfAnEarlierOperator(settings);
     Container store = pod.getSpec().getContainers().getFirst();
@@ -54,10 +54,6 @@ final class PodTemplateTest {
         .filteredOn(variable -> variable.getName().equals("ETCD_MEMORY_REQUEST_BYTES"))
         .extracting(variable -> variable.getValueFrom().getResourceFieldRef().getResource())
         .containsExactly("requests.memory");
-
-    store.setEnv(List.of());
-    assertThat(PodRevision.identity(settings, pod))
-        .isEqualTo(settings.desired().templates().http());
   }
 
   @Test
@@ -124,43 +120,6 @@ final class PodTemplateTest {
   }
 
   @Test
-  void clusterFromBeforeEncryption_keepsItsPods_untilItIsEdited() {
-    String spec = "{version: '1', tls: {}}";
-    ClusterSettings kept = cluster(4, spec, "{clusterID: c1, observedGeneration: 4}");
-    Pod pod = podOfAnEarlierOperator(kept);
-    // As the operator of that time wrote it.
-    pod.getMetadata()
-        .getAnnotations()
-        .put(Labels.SPEC, ContentHash.hash(List.of(Scheme.HTTP, kept.spec())));
-
-    assertThat(Plane.values()).allMatch(plane -> kept.tls(plane) == null);
-    assertThat(PodRevision.identity(kept, pod)).isEqualTo(kept.desired().templates().http());
-    for (String status :
-        List.of(
-            "{clusterID: c1, observedGeneration: 4}",
-            "{clusterID: c1, observedGeneration: 5, tlsDefaults: true}")) {
-      ClusterSettings edited = cluster(5, spec, status);
-      assertThat(Plane.values()).allMatch(edited::asksForCertificates);
-      assertThat(PodRevision.identity(edited, pod)).isEqualTo("earlier");
-    }
-  }
-
-  @Test
-  void clusterThatIsAppliedAgain_encryptsAsItsVolumesDid() {
-    StoreCluster again =
-        Serialization.unmarshal("metadata: {name: demo, uid: u2}\nspec: {}", StoreCluster.class);
-    for (String status : List.of("{clusterID: c1, observedGeneration: 1}", "null")) {
-      ClusterSettings earlier = cluster(1, "{}", status);
-
-      assertThat(
-              ClusterSettings.of(
-                      again, List.of(ClusterObjects.volume(earlier, "demo-1", 1, Scheme.HTTP)))
-                  .tlsDefaults())
-          .isEqualTo(status.equals("null"));
-    }
-  }
-
-  @Test
   void otherAuthorities_restartUpstreamEtcdAlone() {
     for (String image : List.of("etcd", "store")) {
       ClusterSettings settings = cluster(1, "{image: {repository: %s}}".formatted(image), "null");
@@ -182,13 +141,11 @@ final class PodTemplateTest {
         {version: "3.5.1", image: {repository: etcd}, resources: {requests: {cpu: 1, memory: 1Gi}},
          config: {snapshotCount: 5}, podTemplate: {spec: {enableServiceLinks: null, priority: 1}}}\
         """;
-    for (String status : List.of("null", "{clusterID: c1, observedGeneration: 1}")) {
-      ClusterSettings accepted = cluster(1, spec, status).trusting("authorities");
-      ClusterSettings wanted = cluster(2, "{version: '2', tls: {}}", "null");
+    ClusterSettings accepted = cluster(1, spec, "null").trusting("authorities");
+    ClusterSettings wanted = cluster(2, "{version: '2', tls: {}}", "null");
 
-      assertThat(podOfAnEarlierOperator(wanted.ofPodText(accepted.podText())))
-          .isEqualTo(podOfAnEarlierOperator(accepted));
-    }
+    assertThat(podOfAnEarlierOperator(wanted.ofPodText(accepted.podText())))
+        .isEqualTo(podOfAnEarlierOperator(accepted));
   }
 
   @ParameterizedTest

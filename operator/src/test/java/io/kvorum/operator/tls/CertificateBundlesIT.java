@@ -269,18 +269,6 @@ final class CertificateBundlesIT {
   }
 
   @Test
-  void podOfAnEarlierOperator_isWhereTheChangeBegins() throws Exception {
-    secret("own", issued(HOSTS));
-    Pod earlier = pod();
-    earlier.getSpec().getVolumes().getLast().getSecret().setSecretName("own");
-
-    new CertificateBundles(client).keep(settings("null"), List.of(earlier), now);
-
-    assertThat(read(BUNDLE).pem("tls.crt")).isEqualTo(read("own").pem("tls.crt"));
-    assertThat(read(BUNDLE).chain("ca.crt")).hasSize(2);
-  }
-
-  @Test
   void certManager_isAsked_andWaitedForAWhile() throws Exception {
     String tls = "{peer: {source: CertManager, issuerRef: {name: team}}}";
     String name = "demo-peer-cert-manager";
