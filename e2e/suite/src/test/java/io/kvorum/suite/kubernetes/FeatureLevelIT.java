@@ -6,7 +6,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceAccessMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/// A user caps the feature level in the spec, sees it in the status, and then lets it rise.
+/// A user caps the feature level in the spec, and sees it in the status.
 @ResourceLock(value = SharedKubernetes.NODES, mode = ResourceAccessMode.READ)
 @ExtendWith(SharedKubernetes.class)
 @AnyKubernetes
@@ -14,18 +14,14 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 final class FeatureLevelIT {
 
   private static final String NAME = "held";
-  private static final int HELD = 2;
+  private static final int HELD = 1;
 
   @Test
-  void heldLevel_risesWhenTheLimitIsRemoved(Kubernetes kubernetes) {
+  void heldLevel_isInTheStatus(Kubernetes kubernetes) {
     try {
       kubernetes.applyCluster(
           NAME, "replicas: 1, version: 0.1.0, config: {maxFeatureLevel: %d}".formatted(HELD));
       Kubernetes.await("the level is held", TrialCluster.SETTLES, () -> level(kubernetes) == HELD);
-
-      kubernetes.patch(NAME, "{\"config\":{\"maxFeatureLevel\":null}}");
-
-      Kubernetes.await("the level rises", TrialCluster.SETTLES, () -> level(kubernetes) > HELD);
     } finally {
       kubernetes.kubectl("delete", "kvc", NAME, "--ignore-not-found");
     }

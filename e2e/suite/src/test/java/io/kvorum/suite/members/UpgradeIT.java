@@ -20,16 +20,15 @@ import org.junit.jupiter.api.io.TempDir;
 /// rises last, and clients lose nothing that was acknowledged.
 ///
 /// `-Dsuite.old=FILE` names the `kvorum` program of an older release. Without it the old members
-/// are the current program, held at a low feature level: that tests the rules, but no old code.
+/// are the current program: that tests the steps, but no old code.
 @Tag("store")
 final class UpgradeIT {
 
   private static final @Nullable String OLD_PROGRAM = System.getProperty("suite.old");
 
-  /// Where the stand-in for an old program is held. A cluster begins below it.
-  private static final int STAND_IN_LEVEL = 2;
+  /// The highest feature level of the current program.
+  private static final int NEWEST_LEVEL = 1;
 
-  private static final int FIRST_LEVEL = 1;
   private static final int EXIT_TOO_OLD = 68;
   private static final int CLIENTS = 4;
   private static final int WRITES_PER_STEP = 30;
@@ -41,7 +40,6 @@ final class UpgradeIT {
 
   @Test
   void upgradeUnderLoad_canBeTakenBack_untilTheFeatureLevelRises() throws Exception {
-    int newest = levelOfANewCluster();
     try (var cluster = MemberCluster.plain(Product.KVORUM, folder, 3, false)) {
       List<MemberProcess> members = cluster.members();
       members.forEach(member -> member.start(withFlags(old(), cluster, member)));
@@ -54,17 +52,15 @@ final class UpgradeIT {
         var upgrade = new Upgrade(cluster, load);
         oldLevel = upgrade.goHalfwayAndBack();
         upgrade.goAllTheWayAndBack(oldLevel);
-        upgrade.finish(oldLevel, newest);
+        upgrade.finish(oldLevel);
       } finally {
         load.stop();
       }
-      if (OLD_PROGRAM == null) {
-        assertThat(oldLevel).isEqualTo(STAND_IN_LEVEL).isLessThan(newest);
-      } else if (oldLevel < newest) {
-        assertOldProgramStops(cluster, newest);
+      if (oldLevel < NEWEST_LEVEL) {
+        assertOldProgramStops(cluster);
       }
       assertThat(load.violations(endpoints)).as(load.summary()).isEmpty();
-      System.out.printf("feature level %d to %d: %s%n", oldLevel, newest, load.summary());
+      System.out.printf("feature level %d to %d: %s%n", oldLevel, NEWEST_LEVEL, load.summary());
     }
   }
 
@@ -75,7 +71,7 @@ final class UpgradeIT {
     int goHalfwayAndBack() throws IOException {
       List<MemberProcess> two = cluster.members().subList(0, 2);
       upgrade(two.getFirst());
-      int oldLevel = risenLevel(two.getFirst());
+      int oldLevel = level(two.getFirst());
       upgrade(two.getLast());
       assertLevel(two, oldLevel);
       two.forEach(this::takeBack);
@@ -88,13 +84,16 @@ final class UpgradeIT {
       cluster.members().forEach(this::takeBack);
     }
 
-    void finish(int oldLevel, int newest) throws IOException {
+    void finish(int oldLevel) throws IOException {
       List<MemberProcess> two = cluster.members().subList(0, 2);
       two.forEach(this::upgrade);
       assertLevel(two, oldLevel);
       upgrade(cluster.member(2));
       for (MemberProcess member : cluster.members()) {
-        Await.until(member.name() + " has level " + newest, BOUND, () -> level(member) == newest);
+        Await.until(
+            member.name() + " has level " + NEWEST_LEVEL,
+            BOUND,
+            () -> level(member) == NEWEST_LEVEL);
       }
       awaitWrites();
     }
@@ -122,7 +121,7 @@ final class UpgradeIT {
   }
 
   /// It says why it stops, and leaves the data as the new version needs it.
-  private static void assertOldProgramStops(MemberCluster cluster, int level) {
+  private static void assertOldProgramStops(MemberCluster cluster) {
     MemberProcess member = cluster.member(0);
     member.program().terminate();
     assertThat(member.program().awaitExit(BOUND)).isZero();
@@ -130,35 +129,19 @@ final class UpgradeIT {
     member.start(withFlags(old(), cluster, member));
 
     assertThat(member.program().awaitExit(BOUND)).isEqualTo(EXIT_TOO_OLD);
-    assertThat(member.program().errors()).contains("the cluster has feature level " + level);
+    assertThat(member.program().errors()).contains("the cluster has feature level " + NEWEST_LEVEL);
     member.start(cluster.initialCluster(), "new");
     member.awaitHealthy();
   }
 
   private static Program.Launch old() {
-    return OLD_PROGRAM == null
-        ? Program.kvorum("node", "--max-feature-level=" + STAND_IN_LEVEL)
-        : Program.command(OLD_PROGRAM, "node");
+    return OLD_PROGRAM == null ? Program.kvorum("node") : Program.command(OLD_PROGRAM, "node");
   }
 
   private static Program.Launch withFlags(
       Program.Launch program, MemberCluster cluster, MemberProcess member) {
     return program.with(
         member.flags("--", true, cluster.initialCluster(), "new").toArray(String[]::new));
-  }
-
-  private int levelOfANewCluster() throws IOException {
-    try (var member = new MemberProcess(Product.KVORUM, "alone", folder, null, false)) {
-      member.start("alone=" + member.peerUrl(), "new");
-      member.awaitHealthy();
-      return risenLevel(member);
-    }
-  }
-
-  /// A new cluster rises in one step to the level that all its members know.
-  private static int risenLevel(MemberProcess member) throws IOException {
-    Await.until("the feature level has risen", BOUND, () -> level(member) > FIRST_LEVEL);
-    return level(member);
   }
 
   private static void assertLevel(List<MemberProcess> members, int level) throws IOException {

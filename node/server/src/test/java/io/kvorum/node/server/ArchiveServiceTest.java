@@ -20,14 +20,11 @@ import io.kvorum.node.proto.etcd.CompactionRequest;
 import io.kvorum.node.proto.etcd.DefragmentRequest;
 import io.kvorum.node.proto.etcd.MaintenanceGrpc;
 import io.kvorum.node.proto.etcd.TxnRequest;
-import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.runtime.config.Retention;
 import io.kvorum.node.runtime.rpc.ApiError;
 import io.kvorum.node.server.member.MemberBackend;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.testkit.Await;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -156,26 +153,6 @@ final class ArchiveServiceTest {
       hold(node, "a", 0, 0);
       assertThat(archive(node).holds(HoldsRequest.getDefaultInstance()).getHoldsCount())
           .isEqualTo(Hold.MAX_HOLDS - 1);
-    }
-  }
-
-  @Test
-  void belowTheFeatureLevel_changesWork_andHoldsAreRefused() throws Exception {
-    try (var cluster = LocalCluster.of(folder, 1)) {
-      cluster.withRequestTimeout(Duration.ofSeconds(1));
-      cluster.withLimits(
-          new NodeConfig.Limits(0, 1_572_864, 128, 1, true, 5_000, new Retention.Everything(), 4));
-      LocalCluster.Node node = cluster.node(1);
-      node.found();
-      node.awaitOpen();
-      putUntilDone(node, "k", "v");
-
-      Await.until(
-          "the hold is refused for the level",
-          LocalCluster.BOUND,
-          () -> errorOf(() -> hold(node, "a", 2, 1)).startsWith("FAILED_PRECONDITION"));
-      Await.until(
-          "the change is sent", LocalCluster.BOUND, () -> !keyRows(changes(node, 2, 0)).isEmpty());
     }
   }
 

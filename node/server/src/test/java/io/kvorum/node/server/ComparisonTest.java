@@ -5,7 +5,6 @@ import static io.kvorum.node.server.Calls.put;
 import static io.kvorum.node.server.Calls.putUntilDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.store.KvStore;
 import io.kvorum.node.core.kv.store.KvStore.Space;
 import io.kvorum.node.proto.etcd.AlarmMember;
@@ -13,7 +12,6 @@ import io.kvorum.node.proto.etcd.AlarmRequest;
 import io.kvorum.node.proto.etcd.AlarmType;
 import io.kvorum.node.proto.etcd.MemberRemoveRequest;
 import io.kvorum.node.runtime.config.NodeConfig;
-import io.kvorum.node.server.member.MemberBackend;
 import io.kvorum.node.server.stage.MemberEvents;
 import io.kvorum.node.storage.rocksdb.RocksStore;
 import io.kvorum.node.storage.rocksdb.StoreSettings;
@@ -85,10 +83,6 @@ final class ComparisonTest {
 
   /// Fills the cluster, and alters a row of a follower while that does not run.
   private LocalCluster.Node resumeAltered(LocalCluster cluster) throws IOException {
-    Await.until(
-        "members know how to tell",
-        LocalCluster.BOUND,
-        () -> featureLevel(cluster) == KvStateMachine.MAX_FEATURE_LEVEL);
     cluster.leader().awaitOpen();
     for (int i = 0; i < KEYS; i++) {
       putUntilDone(cluster.leader(), "k" + i, "value");
@@ -104,10 +98,6 @@ final class ComparisonTest {
     assertThat(wrong.stopped().get(LocalCluster.BOUND.toSeconds(), TimeUnit.SECONDS))
         .isInstanceOf(MemberEvents.StopReason.Damaged.class);
     wrong.kill();
-  }
-
-  private static int featureLevel(LocalCluster cluster) {
-    return ((MemberBackend) cluster.leader().status()).featureLevel();
   }
 
   private static List<AlarmMember> alarms(LocalCluster.Node node) {

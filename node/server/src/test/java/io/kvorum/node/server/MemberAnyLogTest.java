@@ -24,6 +24,7 @@ import io.kvorum.node.proto.etcd.HashKVRequest;
 import io.kvorum.node.proto.etcd.HashKVResponse;
 import io.kvorum.node.proto.etcd.MemberListRequest;
 import io.kvorum.node.proto.etcd.MemberRemoveRequest;
+import io.kvorum.node.proto.etcd.StatusRequest;
 import io.kvorum.node.server.member.MemberBackend;
 import io.kvorum.node.server.peer.Forger;
 import io.kvorum.node.server.stage.PendingCall;
@@ -119,13 +120,14 @@ final class MemberAnyLogTest {
     public void close() {}
   }
 
-  /// Earlier versions let such an addition in.
+  /// The API refuses such an addition, but a peer may forward one.
   @Test
   void memberThatNobodyCanDial_isRemovedAgain_alsoAfterARestart() throws Exception {
     try (var cluster = LocalCluster.started(folder, 3)) {
       LocalCluster.Node leader = cluster.leader();
       byte[] addition = addition("http://127.0.0.1:99999");
-      var forward = new PeerMessage.ForwardMembership(1, 1, 0, addition);
+      long term = leader.maintenance().status(StatusRequest.getDefaultInstance()).getRaftTerm();
+      var forward = new PeerMessage.ForwardMembership(1, 1, term, addition);
       assertThat(Forger.send(leader, leader.id % 3 + 1, forward)).isEqualTo(Status.OK);
       for (LocalCluster.Node node : cluster.nodes()) {
         Await.until("the addition is known", LocalCluster.BOUND, () -> members(node) == 4);

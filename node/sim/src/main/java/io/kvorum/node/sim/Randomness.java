@@ -8,22 +8,26 @@ import java.util.random.RandomGenerator;
 record Randomness(long seed) {
   private static final long GOLDEN = 0x9E3779B97F4A7C15L;
 
-  /// What a stream is for.
+  /// What a stream is for. Its number is part of what a seed means.
   enum Purpose {
-    PLAN,
-    DISK,
-    LINK,
-    DRIVER,
-    RAFT,
-    CLIENTS,
-    LEASES,
-    VERSION,
-    SHORTCUTS
+    PLAN(1),
+    DISK(2),
+    LINK(3),
+    DRIVER(4),
+    RAFT(5),
+    CLIENTS(6),
+    LEASES(7),
+    SHORTCUTS(9);
+
+    private final int number;
+
+    Purpose(int number) {
+      this.number = number;
+    }
   }
 
-  @SuppressWarnings("EnumOrdinal") // The order is part of what a seed means.
   RandomGenerator stream(Purpose purpose, long which) {
-    long mixed = seed + GOLDEN * (purpose.ordinal() + 1);
+    long mixed = seed + GOLDEN * purpose.number;
     return new SplittableRandom((mixed ^ (mixed >>> 29)) * GOLDEN + which);
   }
 }

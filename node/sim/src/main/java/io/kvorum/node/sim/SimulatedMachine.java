@@ -9,8 +9,6 @@ import io.kvorum.node.core.log.DiskFailedException;
 import io.kvorum.node.core.raft.LogPosition;
 import io.kvorum.node.core.raft.MemberId;
 import io.kvorum.node.core.replica.MemberRecord;
-import io.kvorum.node.core.replica.PeerMessage;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -31,13 +29,6 @@ final class SimulatedMachine {
 
   final SimulatedDisk disk;
   final RandomGenerator random;
-
-  /// Whether it proposes forwarded commands in any term, as earlier versions do.
-  final boolean forgetsTerms;
-
-  /// The process that first got each forwarded message. Duplicates are the same object.
-  private final IdentityHashMap<PeerMessage, SimulatedProcess> forwardedTo =
-      new IdentityHashMap<>();
 
   private MemoryStore store = new MemoryStore();
 
@@ -70,16 +61,6 @@ final class SimulatedMachine {
     this.disk =
         new SimulatedDisk(simulation.randomness.stream(Randomness.Purpose.DISK, id.value()));
     this.random = simulation.randomness.stream(Randomness.Purpose.DRIVER, id.value());
-    this.forgetsTerms =
-        simulation.randomness.stream(Randomness.Purpose.VERSION, id.value()).nextInt(4) == 0;
-  }
-
-  /// Whether a forwarded message is the duplicate of one that arrived before a restart. Without its
-  /// term a member cannot tell, so earlier versions rely on a stream ending with its process.
-  boolean wasForwardedToEarlierProcess(PeerMessage message, SimulatedProcess receiver) {
-    return (message instanceof PeerMessage.Forward
-            || message instanceof PeerMessage.ForwardMembership)
-        && forwardedTo.computeIfAbsent(message, _ -> receiver) != receiver;
   }
 
   @Nullable SimulatedProcess process() {

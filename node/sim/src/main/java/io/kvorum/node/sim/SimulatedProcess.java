@@ -353,7 +353,7 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
       if (stands) {
         suspected.remove(other.id);
         if (connected.add(other.id)) {
-          post(replica -> replica.connected(other.id, !other.forgetsTerms));
+          post(replica -> replica.connected(other.id));
         }
       } else if (connected.contains(other.id) && !suspected.add(other.id)) {
         disconnected(other.id);
@@ -393,29 +393,12 @@ final class SimulatedProcess implements Stages, PeerSender, Answers, ReplicaEven
   }
 
   void receive(MemberId from, PeerMessage message) {
-    if (machine.forgetsTerms && machine.wasForwardedToEarlierProcess(message, this)) {
-      return;
-    }
     post(replica -> {
       if (!simulation.faultsHaveEnded() || !isHeartbeat(message)) {
         simulation.timeline.add(machine.id, "from", from, new Shown(message));
       }
-      replica.receive(from, machine.forgetsTerms ? withoutTerm(message) : message);
+      replica.receive(from, message);
     });
-  }
-
-  private static PeerMessage withoutTerm(PeerMessage message) {
-    return switch (message) {
-      case PeerMessage.Forward(long session, long sequence, _, List<byte[]> commands) ->
-          new PeerMessage.Forward(session, sequence, 0, commands);
-      case PeerMessage.ForwardMembership(long session, long sequence, _, byte[] change) ->
-          new PeerMessage.ForwardMembership(session, sequence, 0, change);
-      case PeerMessage.Consensus _,
-          PeerMessage.NotProposed _,
-          PeerMessage.ChangeRefused _,
-          PeerMessage.SnapshotFailed _ ->
-          message;
-    };
   }
 
   private static boolean isHeartbeat(PeerMessage message) {

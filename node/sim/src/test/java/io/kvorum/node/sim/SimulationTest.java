@@ -67,13 +67,6 @@ class SimulationTest {
     }
   }
 
-  /// A restarted leader refused the duplicate of a command that it had proposed before. In this
-  /// seed it is of an earlier version; `ReplicaTest` has the current one.
-  @Test
-  void forwardedCommand_isAppliedOnce_whenItsLeaderRestarts() {
-    Simulation.run(1_005_645_065_956L, PlantedBug.NONE);
-  }
-
   /// After a power loss, a learner did not know of its promotion, and its log was too long to vote
   /// for the only other member. `RestartDuringChangeTest` tries related cases.
   @Test

@@ -23,7 +23,6 @@ final class EtcdBucketsTest {
     KvStateMachine kv = KvStateMachine.open(new MemoryStore());
     List<Command> commands =
         List.of(
-            new Command.FeatureLevel(KvStateMachine.MAX_FEATURE_LEVEL),
             raised(1, Alarm.Type.NO_SPACE),
             raised(2, Alarm.Type.CORRUPT_MEMBER),
             raised(3, Alarm.Type.CORRUPT));

@@ -80,7 +80,6 @@ final class IncrementRowsTest {
     }
 
     void run() {
-      applyToBoth(new Command.FeatureLevel(KvStateMachine.MAX_FEATURE_LEVEL));
       for (int step = 0; step < STEPS; step++) {
         String archive = ARCHIVES.get(random.nextInt(ARCHIVES.size()));
         switch (random.nextInt(40)) {

@@ -17,7 +17,7 @@ public record MemberRecord(
   /// What a member publishes about itself through the log, each time it starts.
   ///
   /// @param name never empty once published
-  /// @param apiVersion the etcd API it speaks; empty in older records
+  /// @param apiVersion the etcd API it speaks
   /// @param featureLevel the highest feature level that it supports and allows
   public record Attributes(
       String name, List<String> clientUrls, String apiVersion, int featureLevel) {

@@ -2,28 +2,17 @@ package io.kvorum.node.core.replica;
 
 import io.kvorum.node.core.raft.MemberId;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /// The peers that this member is connected to, and since when.
 final class PeerContacts {
   private final TreeMap<MemberId, Long> since = new TreeMap<>();
-  private final TreeSet<MemberId> termKeepers = new TreeSet<>();
 
-  void connected(MemberId peer, boolean keepsTerms, long tick) {
+  void connected(MemberId peer, long tick) {
     since.putIfAbsent(peer, tick);
-    if (keepsTerms) {
-      termKeepers.add(peer);
-    }
   }
 
   void disconnected(MemberId peer) {
     since.remove(peer);
-    termKeepers.remove(peer);
-  }
-
-  /// Whether the peer proposes forwarded commands only in the term that the message names.
-  boolean keepsTerms(MemberId peer) {
-    return termKeepers.contains(peer);
   }
 
   boolean isConnected(MemberId peer) {

@@ -200,7 +200,7 @@ final class ProposalRouter {
       List<byte[]> commands = takeBatch(queue, batch);
       if (!commands.isEmpty()) {
         forwardSequence++;
-        batch.forEach(waiting -> waiting.proposed(termAt(leader, term), forwardSequence));
+        batch.forEach(waiting -> waiting.proposed(term, forwardSequence));
         outbox.send(leader, new PeerMessage.Forward(session, forwardSequence, term, commands));
       }
     }
@@ -211,17 +211,12 @@ final class ProposalRouter {
     while (!queue.isEmpty()) {
       Waiting waiting = queue.removeFirst();
       if (!waiting.done) {
-        waiting.proposed(termAt(leader, term), ++forwardSequence);
+        waiting.proposed(term, ++forwardSequence);
         outbox.send(
             leader,
             new PeerMessage.ForwardMembership(session, forwardSequence, term, waiting.data));
       }
     }
-  }
-
-  /// The term of the entry that a forwarded proposal may become.
-  private long termAt(MemberId leader, long term) {
-    return contacts.keepsTerms(leader) ? term : Waiting.UNKNOWN;
   }
 
   void forwarded(MemberId from, PeerMessage.Forward forward, long tick) {
@@ -260,10 +255,8 @@ final class ProposalRouter {
   /// Whether a message was meant for this member before its restart. That process may have proposed
   /// a duplicate of it, so this one must not reply that it was not proposed. The sender learns its
   /// fate from the next term's first entry.
-  ///
-  /// @param term 0 if the sender is of a version that names none
   private boolean isForEarlierProcess(long term) {
-    return term != 0 && term <= raft.restoredTerm();
+    return term <= raft.restoredTerm();
   }
 
   private Waiting fromPeer(

@@ -72,7 +72,6 @@ final class Proposals {
 
     /// Records that the proposal becomes an entry of this term or none at all.
     ///
-    /// @param term the term, or [#UNKNOWN]
     /// @param number the sequence number of the forwarding message; 0 if this member is the leader
     void proposed(long term, long number) {
       proposedIn = term;

@@ -313,11 +313,8 @@ public final class Replica {
   }
 
   /// A connection to a member is established.
-  ///
-  /// @param keepsTerms whether the member proposes forwarded commands only in the term that the
-  ///   message names; earlier versions propose them in any term
-  public void connected(MemberId peer, boolean keepsTerms) {
-    contacts.connected(peer, keepsTerms, tick);
+  public void connected(MemberId peer) {
+    contacts.connected(peer, tick);
     if (shortensElectionTimeout && isConnectedToQuorumSince(tick)) {
       shortensElectionTimeout = false;
       raft.shortenElectionTimeout();
@@ -420,7 +417,7 @@ public final class Replica {
     if (upgradeInProgress || !raft.isLeader()) {
       return;
     }
-    VersionUpgrades.next(cluster, featureLevel)
+    VersionUpgrades.next(cluster, featureLevel, publication.attributes().featureLevel())
         .ifPresent(command -> {
           upgradeInProgress = true;
           proposeOwn(command, leadership.term(), OwnRequest.Purpose.DUTY);

@@ -1,6 +1,5 @@
 package io.kvorum.node.core.replica;
 
-import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.model.Command;
 import java.util.Comparator;
 import java.util.Optional;
@@ -12,8 +11,8 @@ final class VersionUpgrades {
 
   /// Returns the next command that is due, if any. Version and feature level only rise. Except for
   /// the first version, they rise only once every member has published what it supports. A leader
-  /// never proposes a feature level that it does not support itself.
-  static Optional<Command> next(Cluster cluster, int featureLevel) {
+  /// never proposes a feature level above `ownLevel`, the one that it offers itself.
+  static Optional<Command> next(Cluster cluster, int featureLevel, int ownLevel) {
     var published =
         cluster.members().values().stream()
             .filter(MemberRecord::started)
@@ -36,7 +35,7 @@ final class VersionUpgrades {
     int level =
         published.stream()
             .mapToInt(MemberRecord.Attributes::featureLevel)
-            .reduce(KvStateMachine.MAX_FEATURE_LEVEL, Math::min);
+            .reduce(ownLevel, Math::min);
     return complete && level > featureLevel
         ? Optional.of(new Command.FeatureLevel(level))
         : Optional.empty();

@@ -98,7 +98,7 @@ public final class AnyCommands {
 
   /// A transaction in a transaction, and so on; or as many identities.
   private byte[] nested(int depth) {
-    var writer = new ByteWriter(16).u8(CommandCodec.AUTH_FEATURE_LEVEL).i64(1);
+    var writer = new ByteWriter(16).u8(CommandCodec.FORMAT_VERSION).i64(1);
     boolean transactions = random.nextBoolean();
     if (transactions) {
       writer.constant(CommandCodec.Kind.TXN);

@@ -81,8 +81,6 @@ final class AnyLogTest {
               id, "m" + id, List.of(), "3.6.0", KvStateMachine.MAX_FEATURE_LEVEL);
       log.add(entry(log, EntryType.COMMAND, CommandCodec.encode(id, attributes)));
     }
-    int level = random.nextInt(4) > 0 ? KvStateMachine.MAX_FEATURE_LEVEL : 1;
-    log.add(entry(log, EntryType.COMMAND, CommandCodec.encode(9, new Command.FeatureLevel(level))));
     var commands = new AnyCommands(random);
     while (log.size() < ENTRIES) {
       boolean membership = random.nextInt(6) == 0;
@@ -181,7 +179,7 @@ final class AnyLogTest {
         for (MembershipChange change : report.changes()) {
           membership = membership.after(change);
         }
-        assertThat(VersionUpgrades.next(report.cluster(), report.featureLevel())).isNotNull();
+        assertThat(VersionUpgrades.next(report.cluster(), report.featureLevel(), 1)).isNotNull();
       }
       assertThat(membership).isEqualTo(cluster().membership());
       assertThat(read()).isEqualTo(cluster());

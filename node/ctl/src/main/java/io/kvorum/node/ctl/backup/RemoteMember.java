@@ -41,8 +41,6 @@ record RemoteMember(Client client, BackupManifest.Origin origin, Duration timeou
   /// The limit of a call that reads the whole store. Keepalive pings notice a dead member sooner.
   private static final Duration LONG_CALL = Duration.ofHours(1);
 
-  private static final int LEVEL_WITH_HOLDS = 5;
-
   private static final Pattern REFUSAL =
       Pattern.compile(
           "permission denied|user name|authentication failed|corrupt cluster|FailedPrecondition"
@@ -164,13 +162,6 @@ record RemoteMember(Client client, BackupManifest.Origin origin, Duration timeou
 
   @Override
   public void hold(String archive, long firstRevision, long maxBytes) {
-    // The member would wait for the level until the request times out.
-    if (origin.featureLevel() > 0 && origin.featureLevel() < LEVEL_WITH_HOLDS) {
-      throw new ArchiveException(
-          Reason.STORE_REFUSED,
-          "the cluster is at feature level %d, and holds need level %d"
-              .formatted(origin.featureLevel(), LEVEL_WITH_HOLDS));
-    }
     var _ = revision();
     var request =
         HoldRequest.newBuilder()

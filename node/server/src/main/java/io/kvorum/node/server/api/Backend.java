@@ -47,9 +47,6 @@ public interface Backend {
   /// The users and roles as of the last batch, and whether auth is enabled.
   Accounts accounts();
 
-  /// The cluster's feature level as of the last batch.
-  int featureLevel();
-
   PageCounts pageCounts();
 
   /// The memory budget for responses that are being read or sent.

@@ -1,6 +1,5 @@
 package io.kvorum.node.server.archive;
 
-import io.kvorum.node.core.kv.codec.CommandCodec;
 import io.kvorum.node.core.kv.model.ArchiveCommand;
 import io.kvorum.node.core.kv.model.Hold;
 import io.kvorum.node.core.kv.model.TimeNote;
@@ -58,9 +57,7 @@ public final class ArchiveDriver {
 
   private void look() {
     looksUntilNote = Math.max(0, looksUntilNote - 1);
-    if (underWay
-        || backend.leader().memberId() != backend.memberId()
-        || backend.featureLevel() < CommandCodec.ARCHIVE_FEATURE_LEVEL) {
+    if (underWay || backend.leader().memberId() != backend.memberId()) {
       return;
     }
     try (ReadView view = backend.retainView()) {

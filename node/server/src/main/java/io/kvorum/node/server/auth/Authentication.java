@@ -3,7 +3,6 @@ package io.kvorum.node.server.auth;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
-import io.kvorum.node.core.kv.read.ReadView;
 import io.kvorum.node.runtime.config.AuthSettings;
 import io.kvorum.node.runtime.config.TokenSpec;
 import io.kvorum.node.server.api.Admission;
@@ -36,9 +35,7 @@ public final class Authentication implements AutoCloseable {
               new JwtTokens(jwt, JwtKeys.read(jwt), () -> System.currentTimeMillis() / 1_000);
         };
     long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-    entries =
-        new StateWaiters(
-            timeoutNanos, System::nanoTime, ReadView::appliedIndex, simple::processedIndex);
+    entries = new StateWaiters(timeoutNanos, System::nanoTime, simple::processedIndex);
     interceptor = new AuthInterceptor(backend, tokens, settings.certificateNames(), entries);
   }
 

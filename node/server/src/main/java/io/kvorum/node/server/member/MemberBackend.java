@@ -25,7 +25,6 @@ import io.kvorum.node.server.stage.LatestView;
 import io.kvorum.node.server.stage.MemberEvents;
 import io.kvorum.node.server.stage.PendingCall;
 import io.kvorum.node.server.stage.RaftStage;
-import io.kvorum.node.server.stage.StateWaiters;
 import io.kvorum.node.server.status.LocalStatus;
 import io.kvorum.node.server.status.MemberCounters;
 import io.kvorum.node.server.watch.WatchSource;
@@ -34,7 +33,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -49,8 +47,6 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
   private final MemberCounters counters = new MemberCounters();
   private final PageCounts pageCounts = new PageCounts();
   private final ResponseMemory responseMemory = ResponseMemory.ofHeap();
-
-  private final StateWaiters featureLevels;
 
   private volatile Leader leader = new Leader(0, 0);
   private volatile boolean readsAlone;
@@ -77,19 +73,6 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
     this.config = config;
     this.parts = parts;
     this.self = new MemberId(config.identity().memberId());
-    featureLevels =
-        new StateWaiters(
-            TimeUnit.MILLISECONDS.toNanos(config.timing().requestTimeoutMillis()),
-            System::nanoTime,
-            ReadView::featureLevel,
-            this::featureLevel);
-  }
-
-  /// Holds commands until the cluster's feature level supports them. A new cluster reaches its
-  /// level shortly after the last member starts. If a member runs an older version, the wait times
-  /// out and the client gets an error.
-  StateWaiters featureLevels() {
-    return featureLevels;
   }
 
   /// Publishes the replica's state. Runs on the Raft loop.
@@ -170,8 +153,8 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
     return parts.views().accounts();
   }
 
-  @Override
-  public int featureLevel() {
+  /// The cluster's feature level as of the last batch.
+  int featureLevel() {
     return parts.views().featureLevel();
   }
 
@@ -187,13 +170,7 @@ public final class MemberBackend implements Backend, WatchSource, LocalStatus {
 
   @Override
   public void submit(Request request) {
-    if (request instanceof Request.Proposal proposal
-        && CommandCodec.formatVersion(proposal.command()) > featureLevel()) {
-      featureLevels.until(
-          CommandCodec.formatVersion(proposal.command()), () -> parts.raftStage().submit(request));
-    } else {
-      parts.raftStage().submit(request);
-    }
+    parts.raftStage().submit(request);
   }
 
   @Override

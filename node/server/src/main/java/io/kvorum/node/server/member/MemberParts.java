@@ -303,7 +303,6 @@ final class MemberParts {
   private List<StateObserver> observers() {
     var observers = new ArrayList<StateObserver>(List.of(hub));
     observers.addAll(authentication.observers());
-    observers.add(backend.featureLevels());
     if (config.peers().isOpen()) {
       observers.add(new OpenPeerPortWarning());
     }

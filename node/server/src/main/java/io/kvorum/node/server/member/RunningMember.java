@@ -144,12 +144,6 @@ public final class RunningMember implements Member {
     var _ =
         loop.scheduleWithFixedDelay(
             parts.authentication::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
-    var _ =
-        loop.scheduleWithFixedDelay(
-            parts.backend.featureLevels()::sweep,
-            SWEEP_MILLIS,
-            SWEEP_MILLIS,
-            TimeUnit.MILLISECONDS);
     int tickMillis = config.timing().tickMillis();
     var _ = loop.scheduleWithFixedDelay(watch::look, tickMillis, tickMillis, TimeUnit.MILLISECONDS);
     AutoCompactor.start(config.limits().retention(), parts.backend, loop);

@@ -48,9 +48,7 @@ final class PeerLink {
   /// Receives the link's events.
   interface Owner {
     /// The peer is reachable.
-    ///
-    /// @param keepsTerms whether the peer honours the term of forwarded proposals
-    void connected(MemberId peer, boolean keepsTerms);
+    void connected(MemberId peer);
 
     void disconnected(MemberId peer);
 
@@ -194,7 +192,7 @@ final class PeerLink {
         announced = true;
         loggedFailure = "";
         LOG.atInfo().addKeyValue("peer-id", peer).log("peer became active");
-        owner.connected(peer, control.keepsTerms() && bulk.keepsTerms());
+        owner.connected(peer);
       }
     }
 

@@ -87,7 +87,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     var stream = new Inbound(sender, (ServerCallStreamObserver<Welcome>) client);
     inbound.computeIfAbsent(sender.from(), _ -> new LinkedHashSet<>()).add(stream);
     transport.onStreamOpened(sender);
-    client.onNext(Welcome.newBuilder().setKeepsTerms(true).build());
+    client.onNext(Welcome.getDefaultInstance());
     return stream;
   }
 

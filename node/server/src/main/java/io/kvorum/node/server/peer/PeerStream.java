@@ -125,20 +125,14 @@ final class PeerStream {
   }
 
   private void giveUp(Attempt begun) {
-    if (attempt == begun && begun.welcome == null) {
+    if (attempt == begun && !begun.accepted) {
       timeoutMillis = Math.min(2 * timeoutMillis, LAST_TIMEOUT_MILLIS);
       discardChannel();
     }
   }
 
   boolean isOpen() {
-    return attempt != null && attempt.welcome != null;
-  }
-
-  /// Whether the stream is open and the peer honours the term of forwarded proposals; see
-  /// [Welcome].
-  boolean keepsTerms() {
-    return attempt != null && attempt.welcome != null && attempt.welcome.getKeepsTerms();
+    return attempt != null && attempt.accepted;
   }
 
   /// Queues a message until the next [#flush].
@@ -163,7 +157,7 @@ final class PeerStream {
 
   void flush() {
     Attempt open = attempt;
-    if (open == null || open.welcome == null) {
+    if (open == null || !open.accepted) {
       return;
     }
     while (!queue.isEmpty() && open.call.isReady()) {
@@ -183,7 +177,7 @@ final class PeerStream {
   /// Sends an empty parcel as a keep-alive.
   void sendSign() {
     Attempt open = attempt;
-    if (open != null && open.welcome != null && queue.isEmpty() && open.call.isReady()) {
+    if (open != null && open.accepted && queue.isEmpty() && open.call.isReady()) {
       open.call.sendMessage(Parcel.getDefaultInstance());
     }
   }
@@ -233,7 +227,7 @@ final class PeerStream {
     if (closed) {
       return;
     }
-    boolean wasOpen = ended.welcome != null;
+    boolean wasOpen = ended.accepted;
     owner.broke(wasOpen, status, PeerHeaders.readRefusal(trailers));
     pauseMillis = wasOpen ? FIRST_PAUSE_MILLIS : Math.min(2 * pauseMillis, LAST_PAUSE_MILLIS);
     // A failed channel rejects the next call without trying. A new one resolves the name again.
@@ -248,8 +242,8 @@ final class PeerStream {
   private final class Attempt extends ClientCall.Listener<Welcome> {
     final ClientCall<Parcel, Welcome> call;
 
-    /// The peer's response when it accepted the stream.
-    @Nullable Welcome welcome;
+    /// Whether the peer has accepted the stream.
+    boolean accepted;
 
     Attempt(ClientCall<Parcel, Welcome> call) {
       this.call = call;
@@ -257,8 +251,8 @@ final class PeerStream {
 
     @Override
     public void onMessage(Welcome message) {
-      if (welcome == null && attempt == this) {
-        welcome = message;
+      if (!accepted && attempt == this) {
+        accepted = true;
         skipBackoff = false;
         pauseMillis = FIRST_PAUSE_MILLIS;
         timeoutMillis = FIRST_TIMEOUT_MILLIS;

@@ -220,9 +220,9 @@ public final class PeerTransport implements PeerSender {
 
   private final class LinkOwner implements PeerLink.Owner {
     @Override
-    public void connected(MemberId peer, boolean keepsTerms) {
+    public void connected(MemberId peer) {
       counters.peer(peer.value()).connections.increment();
-      raftStage.postLocally(replica -> replica.connected(peer, keepsTerms));
+      raftStage.postLocally(replica -> replica.connected(peer));
     }
 
     @Override

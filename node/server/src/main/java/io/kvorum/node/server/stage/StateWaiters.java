@@ -6,17 +6,14 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 import java.util.function.LongSupplier;
-import java.util.function.ToLongFunction;
 
-/// Calls that wait, with a timeout, until this member's state reaches some point, such as an
-/// applied index.
+/// Calls that wait, with a timeout, until this member's state has applied an index.
 public final class StateWaiters implements StateObserver {
   /// More than a briefly lagging member needs. Further calls continue without waiting.
   private static final int MAX_WAITING = 10_000;
 
   private final long timeoutNanos;
   private final LongSupplier nanoTime;
-  private final ToLongFunction<ReadView> reached;
   private final LongSupplier currentProgress;
   private final PriorityQueue<Wait> waiting =
       new PriorityQueue<>(Comparator.comparingLong(Wait::goal));
@@ -24,16 +21,10 @@ public final class StateWaiters implements StateObserver {
 
   private record Wait(long goal, long deadlineNanos, Runnable goOn) {}
 
-  /// @param reached returns the progress of a view
   /// @param currentProgress returns the progress that a waiting call would see now
-  public StateWaiters(
-      long timeoutNanos,
-      LongSupplier nanoTime,
-      ToLongFunction<ReadView> reached,
-      LongSupplier currentProgress) {
+  public StateWaiters(long timeoutNanos, LongSupplier nanoTime, LongSupplier currentProgress) {
     this.timeoutNanos = timeoutNanos;
     this.nanoTime = nanoTime;
-    this.reached = reached;
     this.currentProgress = currentProgress;
   }
 
@@ -58,14 +49,14 @@ public final class StateWaiters implements StateObserver {
   @Override
   public void applied(Applied applied) {
     if (any) {
-      release(reached.applyAsLong(applied.view()));
+      release(applied.view().appliedIndex());
     }
   }
 
   @Override
   public void restored(ReadView view) {
     if (any) {
-      release(reached.applyAsLong(view));
+      release(view.appliedIndex());
     }
   }
 

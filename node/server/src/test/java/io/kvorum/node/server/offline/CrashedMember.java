@@ -92,7 +92,6 @@ final class CrashedMember {
       member.append(
           Stream.of(
                   new Command.MemberAttributes(id, "default", List.of(), "3.6.0", level),
-                  new Command.FeatureLevel(level),
                   new Command.AlarmRequest(
                       Alarm.Action.ACTIVATE, accused, Alarm.Type.CORRUPT_MEMBER))
               .map(member.history::add)

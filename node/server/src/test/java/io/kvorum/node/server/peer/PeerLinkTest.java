@@ -80,8 +80,8 @@ final class PeerLinkTest {
 
   private final class Told implements PeerLink.Owner {
     @Override
-    public void connected(MemberId peer, boolean keepsTerms) {
-      told.add(keepsTerms ? "connected" : "connected to an earlier version");
+    public void connected(MemberId peer) {
+      told.add("connected");
     }
 
     @Override
@@ -108,8 +108,8 @@ final class PeerLinkTest {
     return next;
   }
 
-  private void welcome(boolean keepsTerms) throws InterruptedException {
-    next(streams).onNext(Welcome.newBuilder().setKeepsTerms(keepsTerms).build());
+  private void welcome() throws InterruptedException {
+    next(streams).onNext(Welcome.getDefaultInstance());
   }
 
   @AfterEach
@@ -125,15 +125,15 @@ final class PeerLinkTest {
     listen();
     link("http://" + address.getHostString() + ":" + PORT);
     StreamObserver<Welcome> first = next(streams);
-    first.onNext(Welcome.newBuilder().setKeepsTerms(true).build());
+    first.onNext(Welcome.getDefaultInstance());
     StreamObserver<Welcome> second = next(streams);
     second.onError(Status.UNAVAILABLE.asRuntimeException());
-    welcome(false);
-    assertThat(next(told)).isEqualTo("connected to an earlier version");
+    welcome();
+    assertThat(next(told)).isEqualTo("connected");
     first.onError(Status.UNAVAILABLE.asRuntimeException());
     assertThat(next(told)).isEqualTo("disconnected");
-    welcome(true);
-    assertThat(next(told)).isEqualTo("connected to an earlier version");
+    welcome();
+    assertThat(next(told)).isEqualTo("connected");
   }
 
   /// A connection that something has accepted for a member that did not listen yet leads nowhere.
@@ -143,8 +143,8 @@ final class PeerLinkTest {
       link(sidecar.url());
       Await.until("both are held", BOUND, () -> sidecar.held() >= 2);
       listen();
-      welcome(true);
-      welcome(true);
+      welcome();
+      welcome();
       assertThat(next(told)).isEqualTo("connected");
     }
   }

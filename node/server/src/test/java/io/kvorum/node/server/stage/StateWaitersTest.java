@@ -14,7 +14,7 @@ final class StateWaitersTest {
 
   @Test
   void sweep_letsGoOfThoseWhoAreLate_once() {
-    var waits = new StateWaiters(TIMEOUT_NANOS, () -> now, _ -> 0, () -> 0);
+    var waits = new StateWaiters(TIMEOUT_NANOS, () -> now, () -> 0);
     var gone = new ArrayList<Integer>();
     for (int i = 0; i < 100; i++) {
       int number = i;

@@ -2,7 +2,6 @@ package io.kvorum.node.server.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.node.core.kv.apply.KvStateMachine;
 import io.kvorum.node.core.kv.model.AuthCommand;
 import io.kvorum.node.core.kv.model.Bytes;
 import io.kvorum.node.core.kv.model.Command;
@@ -34,7 +33,6 @@ final class WatchRightsTest {
 
   private void addUsers() {
     hub.apply(
-        new Command.FeatureLevel(KvStateMachine.MAX_FEATURE_LEVEL),
         new AuthCommand.UserAdd("root", "hash", false),
         new AuthCommand.GrantRole("root", "root"),
         new AuthCommand.RoleAdd("reader"),

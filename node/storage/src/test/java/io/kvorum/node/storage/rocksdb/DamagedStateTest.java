@@ -139,7 +139,6 @@ final class DamagedStateTest {
     apply(
         kv,
         List.of(
-            new Command.FeatureLevel(KvStateMachine.MAX_FEATURE_LEVEL),
             new Command.LeaseGrant(LEASE, 100),
             new V2Command.Set("/k", false, "v", V2Command.Lifetime.ENDLESS, 0)));
     apply(kv, puts());

@@ -31,23 +31,11 @@ import org.jspecify.annotations.Nullable;
 public final class CommandCodec {
 
   /// The newest format that can be read.
-  public static final int FORMAT_VERSION = 5;
+  public static final int FORMAT_VERSION = 1;
 
-  /// The format of records and of the commands of the first release.
+  /// The format of records and of the commands of the first release. A command that is added later
+  /// is written in the format of its feature level, and the others stay in this one.
   private static final int FIRST_FORMAT = 1;
-
-  /// The format of auth commands and of commands made on behalf of a user. Like every format, it
-  /// needs the feature level of the same number.
-  public static final int AUTH_FEATURE_LEVEL = 2;
-
-  /// The format of API v2 commands.
-  static final int V2_FEATURE_LEVEL = 3;
-
-  /// The format of CORRUPT_MEMBER alarms.
-  public static final int CORRUPT_MEMBER_FEATURE_LEVEL = 4;
-
-  /// The format of the revision clock and of holds.
-  public static final int ARCHIVE_FEATURE_LEVEL = 5;
 
   private static final int REQUEST_ID_AT = 1;
   private static final int KIND_AT = 9;
@@ -120,33 +108,9 @@ public final class CommandCodec {
 
   public static byte[] encode(long requestId, Command command) {
     var writer = new ByteWriter(INITIAL_CAPACITY + sizeHint(command));
-    writer.u8(format(command)).i64(requestId);
+    writer.u8(FIRST_FORMAT).i64(requestId);
     write(writer, command);
     return writer.toArray();
-  }
-
-  private static int format(Command command) {
-    return switch (command) {
-      case ArchiveCommand _ -> ARCHIVE_FEATURE_LEVEL;
-      case V2Command _ -> V2_FEATURE_LEVEL;
-      case Command.OnBehalf(_, Command inner) -> Math.max(AUTH_FEATURE_LEVEL, format(inner));
-      case AuthCommand _ -> AUTH_FEATURE_LEVEL;
-      case Command.AlarmRequest alarm when alarm.type() == Alarm.Type.CORRUPT_MEMBER ->
-          CORRUPT_MEMBER_FEATURE_LEVEL;
-      case Command.Put _,
-          Command.DeleteRange _,
-          Command.Txn _,
-          Command.Compact _,
-          Command.LeaseGrant _,
-          Command.LeaseRevoke _,
-          Command.LeaseCheckpoint _,
-          Command.AlarmRequest _,
-          Command.MemberAttributes _,
-          Command.ClusterVersion _,
-          Command.FeatureLevel _,
-          Command.ChangeRecords _ ->
-          FIRST_FORMAT;
-    };
   }
 
   /// The kind and the content.
@@ -226,9 +190,9 @@ public final class CommandCodec {
     Command command = read(reader, reader.constant(KINDS));
     reader.end();
     ByteReader.check(
-        format(command) == formatVersion(entry),
+        FIRST_FORMAT == formatVersion(entry),
         "the command's format differs from the entry's",
-        format(command),
+        FIRST_FORMAT,
         formatVersion(entry));
     return command;
   }

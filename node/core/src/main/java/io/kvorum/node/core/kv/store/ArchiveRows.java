@@ -10,8 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// The rows of holds and of the revision clock. They are in META, because a version below their
-/// feature level could not open a store with another space.
+/// The rows of holds and of the revision clock. They are in META.
 ///
 /// | letter | name | value |
 /// |---|---|---|

@@ -27,7 +27,6 @@ final class ArchiveChangesTest {
   /// Brings the store to revision 21, with one key.
   @BeforeEach
   void write() {
-    apply(new Command.FeatureLevel(KvStateMachine.MAX_FEATURE_LEVEL));
     for (int i = 0; i < 20; i++) {
       apply(Command.Put.of(Bytes.utf8("k"), Bytes.utf8("v".repeat(100))));
     }

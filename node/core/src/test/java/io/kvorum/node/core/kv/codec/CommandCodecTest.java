@@ -107,23 +107,13 @@ final class CommandCodecTest {
     for (Command command : ALL) {
       byte[] bytes = CommandCodec.encode(0x0102030405060708L, command);
       text.append(command).append("\n  ").append(HexFormat.of().formatHex(bytes)).append("\n");
-      assertThat(CommandCodec.formatVersion(bytes)).isEqualTo(format(command));
+      assertThat(CommandCodec.formatVersion(bytes)).isEqualTo(1);
       assertThat(CommandCodec.requestId(bytes)).isEqualTo(0x0102030405060708L);
       assertThat(CommandCodec.decode(bytes)).isEqualTo(command);
     }
     Golden.file(
         ProjectRoot.find().resolve("node/core/src/test/resources/kv-bytes/commands.txt"),
         text.toString());
-  }
-
-  private static int format(Command command) {
-    return switch (command) {
-      case Command.AlarmRequest alarm when alarm.type() == Alarm.Type.CORRUPT_MEMBER -> 4;
-      case ArchiveCommand _ -> 5;
-      case V2Command _ -> 3;
-      case AuthCommand _, Command.OnBehalf _ -> 2;
-      default -> 1;
-    };
   }
 
   @Test

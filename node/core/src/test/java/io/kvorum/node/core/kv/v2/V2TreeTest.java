@@ -28,15 +28,8 @@ final class V2TreeTest {
   private static final List<String> PATHS =
       List.of("/", "/a", "/a/b", "/a/b/c", "/a/_h", "/b", "/b/c", "/_s", "/_s/x");
 
-  private final KvStateMachine kv = raised(KvStateMachine.open(new MemoryStore()));
-  private long next = 2;
-
-  private static KvStateMachine raised(KvStateMachine kv) {
-    kv.apply(List.of(entry(1, new Command.FeatureLevel(KvStateMachine.MAX_FEATURE_LEVEL))))
-        .view()
-        .close();
-    return kv;
-  }
+  private final KvStateMachine kv = KvStateMachine.open(new MemoryStore());
+  private long next = 1;
 
   private static Committed entry(long index, Command command) {
     return new Committed.CommandEntry(index, 1, CommandCodec.encode(index, command));
@@ -55,14 +48,6 @@ final class V2TreeTest {
   private static V2Command setFor(String path, long seconds) {
     var lifetime = new V2Command.Lifetime(START + seconds * SECOND, false);
     return new V2Command.Set(path, false, "v", lifetime, START);
-  }
-
-  @Test
-  void anEarlierFeatureLevel_refusesTheTree() {
-    KvStateMachine old = KvStateMachine.open(new MemoryStore());
-    Applied applied = old.apply(List.of(entry(1, set("/a", "1"))));
-    assertThat(applied.outcomes()).containsExactly(new Outcome.FeatureLevelTooLow(3, 1));
-    applied.view().close();
   }
 
   @Test
@@ -163,8 +148,7 @@ final class V2TreeTest {
 
   private static List<Committed> log(RandomGenerator random) {
     var log = new ArrayList<Committed>();
-    log.add(entry(1, new Command.FeatureLevel(KvStateMachine.MAX_FEATURE_LEVEL)));
-    for (int i = 2; i < 100; i++) {
+    for (int i = 1; i < 100; i++) {
       log.add(entry(i, command(random, START + i * SECOND)));
     }
     return log;
