@@ -46,7 +46,6 @@
     <awssdk.version>2.59.7</awssdk.version>
     <bouncycastle.version>1.82</bouncycastle.version>
     <bcrypt.version>0.10.2</bcrypt.version>
-    <cel.version>0.13.1</cel.version>
     <cron-utils.version>9.2.1</cron-utils.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
@@ -156,11 +155,6 @@
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.cel</groupId>
-        <artifactId>cel</artifactId>
-        <version>${cel.version}</version>
       </dependency>
       <dependency>
         <groupId>com.cronutils</groupId>

@@ -10,20 +10,12 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>localkube</artifactId>
-  <name>Kvorum e2e: embedded Kubernetes</name>
+  <name>Kvorum e2e: local Kubernetes</name>
 
   <dependencies>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.dataformat</groupId>
-      <artifactId>jackson-dataformat-yaml</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.cel</groupId>
-      <artifactId>cel</artifactId>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
@@ -56,11 +48,6 @@
     <dependency>
       <groupId>io.kvorum</groupId>
       <artifactId>testkit</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.fabric8</groupId>
-      <artifactId>kubernetes-client</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

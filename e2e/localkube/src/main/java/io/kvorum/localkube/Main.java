@@ -1,5 +1,6 @@
 package io.kvorum.localkube;
 
+import io.kvorum.localkube.programs.ProgramsCommand;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
@@ -23,7 +24,7 @@ import picocli.CommandLine.ParameterException;
     description = "Run a local Kubernetes whose Pods are processes with loopback addresses.",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
-    subcommands = {UpCommand.class, DownCommand.class, DemoCommand.class, FaultCommand.class})
+    subcommands = {UpCommand.class, DownCommand.class, DemoCommand.class, FaultCommand.class, ProgramsCommand.class})
 public final class Main {
 
   /// The commands that the launcher also offers without the prefix `localkube`.

@@ -1,4 +1,4 @@
-/// An embedded Kubernetes for one machine. [io.kvorum.localkube.Main] is its command line.
+/// A Kubernetes for one machine. [io.kvorum.localkube.Main] is its command line.
 @NullMarked
 package io.kvorum.localkube;
 

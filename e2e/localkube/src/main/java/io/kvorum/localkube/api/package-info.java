@@ -1,4 +1,4 @@
-/// The Kubernetes API without HTTP: resource types, validation, and the operations on objects.
+/// A small client of the Kubernetes API that works with JSON trees.
 @NullMarked
 package io.kvorum.localkube.api;
 

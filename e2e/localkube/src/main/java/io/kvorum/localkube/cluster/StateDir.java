@@ -1,5 +1,8 @@
 package io.kvorum.localkube.cluster;
 
+import io.kvorum.localkube.api.ApiClient;
+import io.kvorum.localkube.api.Credentials;
+import io.kvorum.localkube.json.Json;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -12,13 +15,14 @@ import java.util.stream.Stream;
 /// The directory that holds all state of one local Kubernetes. Nothing outside it is changed.
 ///
 /// ```
-/// kubeconfig      how kubectl reaches it (holds the administrator's token)
+/// kubeconfig      how kubectl reaches it
+/// env             shell commands that set KUBECONFIG and PATH
 /// pid             the process that runs it
-/// server/         certificate, signing key, objects
+/// server/         certificates, addresses, and the data of Kubernetes' store
 /// volumes/        persistent volumes, one folder each
 /// pods/           other volumes and hosts files of Pods
-/// logs/           output of containers: namespace_pod_uid/container/restart.log
-/// pids/           one file for each running container
+/// logs/           output of the control plane, and of containers: namespace_pod_uid/container/restart.log
+/// pids/           one file for each running process
 /// local/          not ours: the members of `./kvorum local`, which are kept whatever happens here
 /// ```
 public record StateDir(Path root) {
@@ -68,8 +72,25 @@ public record StateDir(Path root) {
     return !Files.exists(root.resolve(LOCAL)) && Files.deleteIfExists(root);
   }
 
-  public Path kubeconfig() {
+  Path kubeconfig() {
     return root.resolve("kubeconfig");
+  }
+
+  Path environment() {
+    return root.resolve("env");
+  }
+
+  Credentials credentials() {
+    return new Credentials(root.resolve("server"));
+  }
+
+  /// A client for the API server that the kubeconfig names.
+  public ApiClient connect() throws IOException {
+    if (!Files.exists(kubeconfig())) {
+      throw new IOException(kubeconfig() + " does not exist; run ./kvorum up first");
+    }
+    String server = Json.parse(Files.readString(kubeconfig())).findPath("server").asText();
+    return new ApiClient(server, credentials());
   }
 
   public Path pid() {
@@ -80,19 +101,7 @@ public record StateDir(Path root) {
     return root.resolve("server").resolve(name);
   }
 
-  public Path volumes() {
-    return root.resolve("volumes");
-  }
-
-  public Path pods() {
-    return root.resolve("pods");
-  }
-
   public Path logs() {
     return root.resolve("logs");
-  }
-
-  public Path pids() {
-    return root.resolve("pids");
   }
 }

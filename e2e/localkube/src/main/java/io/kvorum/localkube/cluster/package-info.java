@@ -1,4 +1,4 @@
-/// Wires API server, controllers and kubelet together, and owns their state directory.
+/// Starts the control plane and the kubelet, and owns their state directory.
 @NullMarked
 package io.kvorum.localkube.cluster;
 

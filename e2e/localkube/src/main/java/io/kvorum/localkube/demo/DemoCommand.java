@@ -1,7 +1,7 @@
 package io.kvorum.localkube.demo;
 
+import io.kvorum.localkube.programs.KubernetesPrograms;
 import io.kvorum.localkube.cluster.LocalKube;
-import io.kvorum.localkube.cluster.StateOption;
 import io.kvorum.localkube.up.Installation;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
           + " destroy its volume, wait for the replacement, scale to 3, and read all keys back from"
           + " every member.",
       "",
-      "The tour uses a temporary directory and free ports, so it can run next to 'up'. It cleans up"
+      "The tour uses a temporary directory and its own addresses, so it can run next to 'up'. It cleans up"
           + " afterwards, and exits with 0 if every step succeeded.",
       ""
     },
@@ -39,15 +39,16 @@ public final class DemoCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     PrintWriter out = spec.commandLine().getOut();
+    KubernetesPrograms programs = KubernetesPrograms.find(spec.commandLine().getErr()::println);
     Path folder = Files.createTempDirectory("kvorum-demo");
-    Path root = StateOption.root();
-    var kubernetes = new LocalKube(new LocalKube.Options(folder, 0, root.resolve("kvorum")));
+    out.println("starting Kubernetes");
+    var kubernetes = new LocalKube(folder, programs, LocalKube.DEFAULT_NODES);
     var closed = new AtomicBoolean();
     Thread atExit = Thread.ofPlatform().unstarted(() -> leave(kubernetes, folder, closed));
     Runtime.getRuntime().addShutdownHook(atExit);
     try {
-      out.println("export KUBECONFIG=" + kubernetes.kubeconfig() + "   # to watch with kubectl");
-      var tour = new Tour(kubernetes, new Installation(kubernetes, root), out);
+      out.println(kubernetes.shellLine() + "   # to watch with kubectl");
+      var tour = new Tour(kubernetes, new Installation(kubernetes), out);
       tour.run();
       tour.printTimeline();
       out.println("\nAll steps succeeded.");

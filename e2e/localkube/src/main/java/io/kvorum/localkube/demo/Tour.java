@@ -2,9 +2,6 @@ package io.kvorum.localkube.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.localkube.api.ObjectRef;
-import io.kvorum.localkube.api.ResourceType;
-import io.kvorum.localkube.api.WriteOptions;
 import io.kvorum.localkube.cluster.LocalKube;
 import io.kvorum.localkube.fault.Faults;
 import io.kvorum.localkube.json.Json;
@@ -30,7 +27,7 @@ final class Tour {
   private static final String PREFIX = "demo/";
   private static final int WRITERS = 8;
   private static final int CLIENT_PORT = 2379;
-  private static final String CLUSTER = "demo";
+  private static final String CLUSTER = "/apis/kvorum.io/v1alpha1/namespaces/default/storeclusters/demo";
   private static final String NAMESPACE = "default";
 
   /// A step that takes longer than this has failed.
@@ -60,7 +57,7 @@ final class Tour {
   Tour(LocalKube kubernetes, Installation installation, PrintWriter out) {
     this.kubernetes = kubernetes;
     this.installation = installation;
-    this.progress = new StartupProgress(kubernetes, installation, out);
+    this.progress = new StartupProgress(out);
     this.out = out;
   }
 
@@ -86,7 +83,7 @@ final class Tour {
 
   private void form() throws IOException, InterruptedException, StepFailedException {
     installation.operator();
-    installation.sample();
+    installation.sampleOnce();
     await("3 members form the cluster", 3, "");
   }
 
@@ -117,7 +114,7 @@ final class Tour {
   private void scale(int replicas) throws InterruptedException, StepFailedException {
     ObjectNode scale = Json.object();
     Json.with(scale, "spec").put("replicas", replicas);
-    kubernetes.api().updateScale(target("scale"), scale, WriteOptions.of("kvorum-demo"));
+    kubernetes.api().mergePatch(CLUSTER, scale);
     await("the cluster has " + replicas + " members", replicas, "");
   }
 
@@ -126,7 +123,7 @@ final class Tour {
     String leader = Json.text(cluster(), "status", "leader");
     ObjectNode pod =
         installation.members(cluster()).stream()
-            .filter(each -> Json.text(each, "metadata", "name").equals(leader))
+            .filter(each -> Json.name(each).equals(leader))
             .findFirst()
             .orElseThrow(
                 () -> new StepFailedException("the status names no leader among the members"));
@@ -136,7 +133,7 @@ final class Tour {
             .filter(name -> !name.isEmpty())
             .findFirst()
             .orElseThrow(() -> new StepFailedException(leader + " has no volume"));
-    try (Faults faults = new Faults(kubernetes.kubeconfig())) {
+    try (Faults faults = new Faults(kubernetes.folder())) {
       faults.loseVolume(NAMESPACE, claim);
     }
     progress.say("killed " + leader + ", the leader, and destroyed its volume");
@@ -167,6 +164,7 @@ final class Tour {
       throws InterruptedException, StepFailedException {
     boolean seen =
         progress.await(
+            installation,
             BOUND,
             () ->
                 installation.settled(cluster())
@@ -180,17 +178,7 @@ final class Tour {
   }
 
   private ObjectNode cluster() {
-    return kubernetes.api().get(target(""));
-  }
-
-  private ObjectRef target(String part) {
-    ResourceType type =
-        kubernetes
-            .api()
-            .catalogue()
-            .ofKind("kvorum.io/v1alpha1", "StoreCluster")
-            .orElseThrow(() -> new IllegalStateException("StoreCluster is not installed"));
-    return new ObjectRef(type, NAMESPACE, CLUSTER, part);
+    return kubernetes.api().get(CLUSTER).orElseThrow();
   }
 
   private List<String> names() {

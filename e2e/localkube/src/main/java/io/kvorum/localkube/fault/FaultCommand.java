@@ -63,8 +63,7 @@ public final class FaultCommand {
       name = "lose-node",
       description = "Make a node unreachable and kill its processes. 'return-node' undoes this.",
       mixinStandardHelpOptions = true)
-  int loseNode(@Parameters(paramLabel = "NODE") String node)
-      throws IOException, InterruptedException {
+  int loseNode(@Parameters(paramLabel = "NODE") String node) throws IOException {
     try (Faults faults = open()) {
       faults.loseNode(node);
       return say(node + " is lost");
@@ -73,10 +72,9 @@ public final class FaultCommand {
 
   @Command(
       name = "return-node",
-      description = "Bring a lost node back with its volumes.",
+      description = "Bring a lost or deleted node back with its volumes.",
       mixinStandardHelpOptions = true)
-  int returnNode(@Parameters(paramLabel = "NODE") String node)
-      throws IOException, InterruptedException {
+  int returnNode(@Parameters(paramLabel = "NODE") String node) throws IOException {
     try (Faults faults = open()) {
       faults.returnNode(node);
       return say(node + " is back");
@@ -96,7 +94,7 @@ public final class FaultCommand {
   }
 
   private Faults open() throws IOException {
-    return new Faults(state.folder().kubeconfig());
+    return new Faults(state.folder());
   }
 
   private static String numbers(List<Long> pids) {

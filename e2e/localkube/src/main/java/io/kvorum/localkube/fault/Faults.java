@@ -1,5 +1,8 @@
 package io.kvorum.localkube.fault;
 
+import io.kvorum.localkube.api.ApiClient;
+import io.kvorum.localkube.cluster.StateDir;
+import io.kvorum.localkube.json.PodJson;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
@@ -8,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -20,10 +22,10 @@ public final class Faults implements AutoCloseable {
 
   private static final long SIGNAL_SECONDS = 10;
 
-  private final KubeClient client;
+  private final ApiClient client;
 
-  public Faults(Path kubeconfig) throws IOException {
-    this.client = new KubeClient(kubeconfig);
+  public Faults(StateDir folder) throws IOException {
+    this.client = folder.connect();
   }
 
   /// Sends SIGKILL to a Pod's processes and returns their PIDs.
@@ -42,25 +44,26 @@ public final class Faults implements AutoCloseable {
 
   /// Makes a node unreachable: its processes die, its Pods become unready, and no new Pod starts on
   /// it.
-  public void loseNode(String node) throws IOException, InterruptedException {
+  public void loseNode(String node) {
     mark(node, "true");
   }
 
-  /// The node comes back with its volumes; its Pods start again.
-  public void returnNode(String node) throws IOException, InterruptedException {
+  /// A lost or deleted node comes back with its volumes; its Pods start again.
+  public void returnNode(String node) {
+    Nodes.register(client, node);
     mark(node, "false");
   }
 
-  private void mark(String node, String lost) throws IOException, InterruptedException {
+  private void mark(String node, String lost) {
     ObjectNode patch = Json.object();
     Json.with(patch, "metadata", "annotations").put(Nodes.LOST, lost);
-    client.mergePatch("/api/v1/nodes/" + node, patch);
+    client.mergePatch(ApiClient.path("nodes", "", node), patch);
   }
 
   /// Destroys a claim's volume. Its directory and its PersistentVolume are deleted, the claim
   /// becomes Lost, and the processes that used it are killed.
   public void loseVolume(String namespace, String claim) throws IOException, InterruptedException {
-    String path = "/api/v1/namespaces/" + namespace + "/persistentvolumeclaims/" + claim;
+    String path = ApiClient.path("persistentvolumeclaims", namespace, claim);
     ObjectNode found =
         client
             .get(path)
@@ -70,53 +73,43 @@ public final class Faults implements AutoCloseable {
     if (volume.isEmpty()) {
       throw new IOException("PVC " + claim + " has no volume yet");
     }
-    String volumePath = "/api/v1/persistentvolumes/" + volume;
+    String volumePath = ApiClient.path("persistentvolumes", "", volume);
     Optional<ObjectNode> object = client.get(volumePath);
     if (object.isEmpty()) {
       throw new IOException("the volume of PVC " + claim + " is already destroyed");
     }
+    // Kubernetes would put the finalizer back on a volume that is not being deleted.
+    client.delete(volumePath, Json.uid(object.get()));
     ObjectNode unprotect = Json.object();
     unprotect.putObject("metadata").putNull("finalizers");
     client.mergePatch(volumePath, unprotect);
-    client.delete(volumePath);
-    var pids = new ArrayList<Long>();
-    for (String pod : users(namespace, claim)) {
-      pids.addAll(processes(namespace, pod));
-    }
-    signal("KILL", pids);
-    remove(Path.of(Json.text(object.get(), "spec", "local", "path")));
+    signal(
+        "KILL",
+        client.list(ApiClient.path("pods", namespace)).stream()
+            .filter(pod -> PodJson.uses(pod, found))
+            .flatMap(pod -> processes(pod).stream())
+            .toList());
+    remove(Path.of(Json.text(object.get(), "spec", "hostPath", "path")));
   }
 
-  private List<String> users(String namespace, String claim)
-      throws IOException, InterruptedException {
-    ObjectNode pods = client.get("/api/v1/namespaces/" + namespace + "/pods").orElse(Json.object());
-    return Json.items(pods, "items").stream()
-        .filter(pod ->
-            Json.items(pod, "spec", "volumes").stream()
-                .anyMatch(
-                    each -> Json.text(each, "persistentVolumeClaim", "claimName").equals(claim)))
-        .map(pod -> Json.text(pod, "metadata", "name"))
-        .toList();
-  }
-
-  private List<Long> processes(String namespace, String pod)
-      throws IOException, InterruptedException {
-    ObjectNode found =
+  private List<Long> processes(String namespace, String pod) throws IOException {
+    List<Long> pids =
         client
-            .get("/api/v1/namespaces/" + namespace + "/pods/" + pod)
+            .get(ApiClient.path("pods", namespace, pod))
+            .map(Faults::processes)
             .orElseThrow(
                 () -> new IOException("Pod " + pod + " not found in namespace " + namespace));
-    var pids = new ArrayList<Long>();
-    for (JsonNode container : Json.items(found, "status", "containerStatuses")) {
-      String id = Json.text(container, "containerID");
-      if (Json.has(container, "state", "running") && id.startsWith("process://")) {
-        pids.add(Long.valueOf(id.substring("process://".length())));
-      }
-    }
     if (pids.isEmpty()) {
       throw new IOException("Pod " + pod + " has no running process");
     }
     return pids;
+  }
+
+  private static List<Long> processes(JsonNode pod) {
+    return Json.items(pod, "status", "containerStatuses").stream()
+        .filter(container -> Json.has(container, "state", "running"))
+        .map(container -> Long.valueOf(Json.text(container, "containerID").replace("process://", "")))
+        .toList();
   }
 
   /// Signals the processes and their descendants. Each process leads its own process group.

@@ -7,11 +7,9 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -39,21 +37,6 @@ public final class Json {
     return JsonNodeFactory.instance.objectNode();
   }
 
-  public static ArrayNode array() {
-    return JsonNodeFactory.instance.arrayNode();
-  }
-
-  public static ArrayNode strings(Iterable<String> values) {
-    ArrayNode array = array();
-    values.forEach(array::add);
-    return array;
-  }
-
-  /// Parses one JSON document; the exception's message names line and column.
-  public static JsonNode parse(byte[] text) throws IOException {
-    return MAPPER.readTree(text);
-  }
-
   public static JsonNode parse(String text) {
     try {
       return MAPPER.readTree(text);
@@ -62,12 +45,22 @@ public final class Json {
     }
   }
 
-  public static byte[] bytes(JsonNode node) {
-    try {
-      return MAPPER.writeValueAsBytes(node);
-    } catch (JsonProcessingException e) {
-      throw new UncheckedIOException("cannot write a JSON tree", e);
-    }
+  public static String name(JsonNode object) {
+    return text(object, "metadata", "name");
+  }
+
+  public static String namespace(JsonNode object) {
+    return text(object, "metadata", "namespace");
+  }
+
+  public static String uid(JsonNode object) {
+    return text(object, "metadata", "uid");
+  }
+
+  /// A reference to an object of the core group.
+  public static ObjectNode reference(String kind, JsonNode object) {
+    ObjectNode reference = object().put("apiVersion", "v1").put("kind", kind);
+    return reference.put("namespace", namespace(object)).put("name", name(object)).put("uid", uid(object));
   }
 
   /// The node at a path of field names, or null when any part is absent or null.
@@ -147,39 +140,12 @@ public final class Json {
   }
 
   /// Equal as JSON values; the order of fields does not matter, numbers compare by value.
-  public static boolean same(@Nullable JsonNode a, @Nullable JsonNode b) {
-    if (a == null || b == null) {
-      return a == null && b == null;
-    }
+  public static boolean same(JsonNode a, JsonNode b) {
     return a.equals(BY_VALUE, b);
-  }
-
-  /// A copy that lacks one field.
-  public static ObjectNode without(ObjectNode node, String name) {
-    ObjectNode copy = node.deepCopy();
-    copy.remove(name);
-    return copy;
   }
 
   /// Lower case, the same in every locale.
   public static String lower(String text) {
     return text.toLowerCase(Locale.ROOT);
-  }
-
-  /// Removes nulls everywhere: in Kubernetes an explicit null is an absent field.
-  public static void dropNulls(JsonNode node) {
-    if (node instanceof ObjectNode object) {
-      for (Iterator<Map.Entry<String, JsonNode>> i = object.properties().iterator();
-          i.hasNext(); ) {
-        JsonNode value = i.next().getValue();
-        if (value.isNull()) {
-          i.remove();
-        } else {
-          dropNulls(value);
-        }
-      }
-    } else if (node instanceof ArrayNode array) {
-      array.forEach(Json::dropNulls);
-    }
   }
 }

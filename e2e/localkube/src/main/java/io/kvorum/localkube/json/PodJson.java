@@ -1,10 +1,11 @@
 package io.kvorum.localkube.json;
 
+import java.util.Optional;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.JsonNode;
-import java.util.List;
 import java.util.stream.Stream;
 
-/// What the API server, the controllers and the kubelet all read from a Pod.
+/// Facts that are read from a Pod.
 public final class PodJson {
 
   private PodJson() {}
@@ -18,29 +19,43 @@ public final class PodJson {
   /// The name of the claim behind one of the Pod's volumes, or "" if the volume has none.
   public static String claimName(JsonNode pod, JsonNode volume) {
     return Json.has(volume, "ephemeral")
-        ? Json.text(pod, "metadata", "name") + "-" + Json.text(volume, "name")
+        ? Json.name(pod) + "-" + Json.text(volume, "name")
         : Json.text(volume, "persistentVolumeClaim", "claimName");
   }
 
-  /// The Pod's volumes that this claim is behind.
-  public static List<JsonNode> volumesOf(JsonNode pod, JsonNode claim) {
-    if (!Json.text(pod, "metadata", "namespace")
-        .equals(Json.text(claim, "metadata", "namespace"))) {
-      return List.of();
-    }
-    return Json.items(pod, "spec", "volumes").stream()
-        .filter(volume -> claimName(pod, volume).equals(Json.text(claim, "metadata", "name")))
-        .toList();
-  }
-
   public static boolean uses(JsonNode pod, JsonNode claim) {
-    return !volumesOf(pod, claim).isEmpty();
+    return Json.namespace(pod).equals(Json.namespace(claim))
+        && Json.items(pod, "spec", "volumes").stream()
+            .anyMatch(volume -> claimName(pod, volume).equals(Json.name(claim)));
   }
 
-  /// The statuses of the Pod's containers, and then of its init containers.
-  public static List<JsonNode> containerStatuses(JsonNode pod) {
+  /// Whether the Pod is one of a Service's endpoints.
+  public static boolean serves(JsonNode pod, JsonNode service) {
+    boolean ready = Json.condition(pod, "Ready") && !Json.has(pod, "metadata", "deletionTimestamp");
+    return (ready || Json.flag(service, "spec", "publishNotReadyAddresses"))
+        && Json.namespace(pod).equals(Json.namespace(service))
+        && Json.has(service, "spec", "selector")
+        && Json.fields(service, "spec", "selector").stream()
+            .allMatch(label -> label.getValue().equals(Json.at(pod, "metadata", "labels", label.getKey())));
+  }
+
+  /// The number of a port that is given by its number, or by its name in this container.
+  public static Optional<Integer> port(JsonNode container, String port) {
+    if (port.matches("\\d+")) {
+      return Optional.of(Integer.valueOf(port));
+    }
+    return Json.items(container, "ports").stream()
+        .filter(each -> Json.text(each, "name").equals(port))
+        .map(each -> each.path("containerPort").asInt())
+        .findFirst();
+  }
+
+  /// The status of a container or an init container; a missing node if it has none yet.
+  public static JsonNode containerStatus(JsonNode pod, String container) {
     return Stream.of("containerStatuses", "initContainerStatuses")
         .flatMap(list -> Json.items(pod, "status", list).stream())
-        .toList();
+        .filter(status -> Json.text(status, "name").equals(container))
+        .findFirst()
+        .orElse(MissingNode.getInstance());
   }
 }

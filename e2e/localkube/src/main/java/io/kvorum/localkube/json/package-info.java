@@ -1,4 +1,4 @@
-/// Reads and builds JSON and YAML trees.
+/// Reads and builds JSON trees.
 @NullMarked
 package io.kvorum.localkube.json;
 

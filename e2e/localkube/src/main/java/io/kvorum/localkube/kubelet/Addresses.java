@@ -1,5 +1,7 @@
 package io.kvorum.localkube.kubelet;
 
+import io.kvorum.localkube.json.Json;
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -15,11 +17,11 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Assigns a loopback address to each Pod and Service, and stores them in a file. A recreated Pod
-/// gets a new address, as in Kubernetes.
+/// Assigns a loopback address to the control plane and to each Pod, and stores them in a file. A
+/// recreated Pod gets a new address, as in Kubernetes. The API server assigns those of Services.
 ///
 /// All addresses of one state directory are in the same /16 subnet. A socket that stays bound in
-/// that subnet reserves it against other embedded clusters on the same machine. 127.64 to 127.191
+/// that subnet reserves it against other instances on the same machine. 127.64 to 127.191
 /// is never used, because this project's tests use that range.
 public final class Addresses implements AutoCloseable {
 
@@ -40,23 +42,22 @@ public final class Addresses implements AutoCloseable {
   private final int subnet;
   private int next;
 
-  /// Loads the file if it exists. If another cluster has taken its subnet, all names get new
-  /// addresses.
+  /// Loads the file if it exists, and reserves its subnet. The certificates and the Services name
+  /// that subnet, so it cannot change.
   public Addresses(Path file, RandomGenerator random) {
     this.file = file;
     read();
     Integer kept = subnet(byName);
-    Optional<ServerSocket> held =
-        kept != null && SUBNETS.contains(kept) ? bind(guardOf(kept), GUARD_PORT) : Optional.empty();
-    if (kept != null && held.isPresent()) {
-      this.guard = held.get();
-      this.subnet = kept;
-    } else {
-      byName.clear();
-      this.guard = claim(random);
-      this.subnet = guard.getInetAddress().getAddress()[1] & 0xFF;
-    }
+    this.guard = kept == null ? claim(random) : reclaim(kept);
+    this.subnet = guard.getInetAddress().getAddress()[1] & 0xFF;
     next = byName.size();
+  }
+
+  private static ServerSocket reclaim(int subnet) {
+    return bind(guardOf(subnet), GUARD_PORT)
+        .orElseThrow(() -> new IllegalStateException(
+            "another local Kubernetes has taken the addresses 127." + subnet
+                + ".*; stop that one, or start anew after './kvorum down --purge'"));
   }
 
   private void read() {
@@ -119,9 +120,21 @@ public final class Addresses implements AutoCloseable {
     }
   }
 
-  /// The address of a Pod or Service. `uid` is empty for a Service.
-  public synchronized String of(String namespace, String pod, String uid) {
-    String name = namespace + "/" + pod + "/" + uid;
+  /// The address of the control plane and of the kubelet's port.
+  public String controlPlane() {
+    return of("control-plane");
+  }
+
+  /// The range for the cluster IPs of Services, above the addresses of Pods.
+  public String serviceRange() {
+    return "127." + subnet + ".240.0/22";
+  }
+
+  String ofPod(JsonNode pod) {
+    return of(Json.namespace(pod) + "/" + Json.name(pod) + "/" + Json.uid(pod));
+  }
+
+  private synchronized String of(String name) {
     String known = byName.get(name);
     if (known != null) {
       return known;

@@ -1,5 +1,6 @@
 package io.kvorum.localkube.kubelet;
 
+import io.kvorum.localkube.api.ApiClient;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
@@ -19,8 +20,8 @@ final class ConfigEntries {
   /// @param resource `configMaps` or `secrets`, in any case
   static Map<String, byte[]> all(
       ContainerCommand.Place place, String resource, String name, boolean optional) {
-    String namespace = Json.text(place.pod(), "metadata", "namespace");
-    Optional<ObjectNode> object = place.cluster().get(Json.lower(resource), namespace, name);
+    String namespace = Json.namespace(place.pod());
+    Optional<ObjectNode> object = place.cluster().client().get(ApiClient.path(Json.lower(resource), namespace, name));
     if (object.isEmpty()) {
       if (optional) {
         return Map.of();

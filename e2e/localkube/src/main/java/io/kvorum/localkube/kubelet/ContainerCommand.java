@@ -3,8 +3,6 @@ package io.kvorum.localkube.kubelet;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
-import io.kvorum.localkube.schema.Quantity;
-import java.math.RoundingMode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -105,7 +103,7 @@ record ContainerCommand(List<String> arguments, Map<String, String> environment)
                   .formatted(
                       key,
                       kind.equals("secret") ? "Secret" : "ConfigMap",
-                      Json.text(place.pod(), "metadata", "namespace"),
+                      Json.namespace(place.pod()),
                       Json.text(reference, "name")));
         }
         return value == null ? null : ConfigEntries.text(value);
@@ -114,12 +112,9 @@ record ContainerCommand(List<String> arguments, Map<String, String> environment)
     throw new Missing("environment from " + source + " is not supported here");
   }
 
-  /// The request in bytes. As in Kubernetes, it defaults to the limit, and else to 0.
+  /// The request in bytes. The API server has defaulted it to the limit.
   private static String memoryRequest(JsonNode container) {
-    return Quantity.parse(Json.text(container, "resources", "requests", "memory"))
-        .or(() -> Quantity.parse(Json.text(container, "resources", "limits", "memory")))
-        .map(bytes -> bytes.value().setScale(0, RoundingMode.CEILING).toPlainString())
-        .orElse("0");
+    return Long.toString(Quantity.parse(container.at("/resources/requests/memory").asText("0")));
   }
 
   private static String field(String path, Place place) {

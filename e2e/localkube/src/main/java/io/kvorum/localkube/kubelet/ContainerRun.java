@@ -59,13 +59,13 @@ final class ContainerRun {
   private volatile boolean started;
   private volatile boolean ready;
 
-  /// `before` is the container's status from a previous run of the kubelet, if any.
-  ContainerRun(JsonNode container, @Nullable JsonNode before, Dependencies around) {
+  /// `before` is the container's status from a previous run of the kubelet, or a missing node.
+  ContainerRun(JsonNode container, JsonNode before, Dependencies around) {
     this.container = container;
     this.around = around;
-    if (Json.has(before, "state", "running") || Json.has(before, "state", "terminated")) {
+    JsonNode ended = Json.at(before, Json.has(before, "state", "waiting") ? "lastState" : "state", "terminated");
+    if (ended != null || Json.has(before, "state", "running")) {
       restarts = (int) Json.number(before, 0, "restartCount");
-      JsonNode ended = Json.at(before, "state", "terminated");
       state =
           ended != null
               ? new Ended(

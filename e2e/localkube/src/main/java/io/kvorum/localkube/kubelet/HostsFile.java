@@ -1,6 +1,6 @@
 package io.kvorum.localkube.kubelet;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import io.kvorum.localkube.json.PodJson;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import java.io.IOException;
@@ -10,12 +10,10 @@ import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
 /// A hosts file for the cluster. It lists the Pods that have a hostname and a subdomain, and
-/// resolves Services to their Pods.
+/// the Services. A headless Service resolves to its Pods.
 ///
 /// The file is overwritten in place, without truncating it first. Other programs have it
 /// bind-mounted over `/etc/hosts`, so they would not see a renamed file, and they must never read
@@ -43,12 +41,12 @@ final class HostsFile {
       String hostname = Json.text(pod, "spec", "hostname");
       String subdomain = Json.text(pod, "spec", "subdomain");
       if (!hostname.isEmpty() && !subdomain.isEmpty()) {
-        line(text, address(pod), hostname + "." + subdomain, namespace(pod));
+        line(text, addresses.ofPod(pod), hostname + "." + subdomain, Json.namespace(pod));
       }
     }
     for (ObjectNode service : services) {
-      for (ObjectNode pod : podsOf(service, pods)) {
-        line(text, address(pod), Json.text(service, "metadata", "name"), namespace(service));
+      for (String address : addressesOf(service, pods)) {
+        line(text, address, Json.name(service), Json.namespace(service));
       }
     }
     if (!written.contentEquals(text)) {
@@ -56,32 +54,11 @@ final class HostsFile {
     }
   }
 
-  private static List<ObjectNode> podsOf(ObjectNode service, List<ObjectNode> pods) {
-    List<Map.Entry<String, JsonNode>> selector = Json.fields(service, "spec", "selector");
-    boolean unready = Json.flag(service, "spec", "publishNotReadyAddresses");
-    var found = new ArrayList<ObjectNode>();
-    for (ObjectNode pod : pods) {
-      boolean selected =
-          !selector.isEmpty()
-              && namespace(pod).equals(namespace(service))
-              && selector.stream()
-                  .allMatch(label ->
-                      Json.text(pod, "metadata", "labels", label.getKey())
-                          .equals(label.getValue().asText()));
-      if (selected && (unready || PodStatus.isReady(pod))) {
-        found.add(pod);
-      }
-    }
-    return found;
-  }
-
-  private static String namespace(ObjectNode object) {
-    return Json.text(object, "metadata", "namespace");
-  }
-
-  private String address(ObjectNode pod) {
-    return addresses.of(
-        namespace(pod), Json.text(pod, "metadata", "name"), Json.text(pod, "metadata", "uid"));
+  private List<String> addressesOf(ObjectNode service, List<ObjectNode> pods) {
+    return ServiceProxy.clusterIp(service)
+        .map(List::of)
+        .orElseGet(() ->
+            pods.stream().filter(pod -> PodJson.serves(pod, service)).map(addresses::ofPod).toList());
   }
 
   private static void line(StringBuilder text, String address, String name, String namespace) {

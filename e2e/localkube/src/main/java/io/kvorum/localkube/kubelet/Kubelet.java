@@ -1,228 +1,142 @@
 package io.kvorum.localkube.kubelet;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.localkube.api.ApiClient;
+import io.kvorum.localkube.api.ApiException;
 import io.kvorum.localkube.json.Json;
 import io.kvorum.localkube.json.PodJson;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import javax.net.ssl.SSLContext;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/// One kubelet for all nodes. It schedules Pods, provisions volumes, and runs a worker for each
-/// Pod. Every change triggers a full sync, which is cheap for one machine and cannot miss anything.
+/// One kubelet for all nodes. It runs a worker for each Pod, provisions volumes, routes Services
+/// and serves logs. Every change triggers a full sync, which is cheap for one machine and cannot
+/// miss anything.
 public final class Kubelet implements AutoCloseable {
 
-  private static final Duration SHUTDOWN_BOUND = Duration.ofSeconds(40);
-  private static final List<String> WATCHED =
-      List.of("pods", "nodes", "services", "persistentvolumeclaims", "persistentvolumes");
+  private static final Logger LOG = LoggerFactory.getLogger(Kubelet.class);
 
+  private static final Duration SHUTDOWN_BOUND = Duration.ofSeconds(40);
+  private static final Duration RETRY = Duration.ofSeconds(1);
+
+  /// What the kubelet uses of this machine.
+  public record Machine(
+      ImageCatalogue images, Addresses addresses, Processes processes, Path stateFolder) {}
+
+  private final Semaphore changes = new Semaphore(0);
   private final KubeletApi cluster;
   private final PodWorker.Site site;
   private final Provisioner provisioner;
-  private final Processes processes;
-  private final Map<String, PodWorker> workers = new HashMap<>();
-  private final AutoCloseable watch;
-  private boolean closed;
+  private final ServiceProxy services;
+  private final LogServer logs;
+  private final Map<String, PodWorker> workers = new ConcurrentHashMap<>();
+  private final Thread loop;
 
-  /// Starts the kubelet, and creates the `nodes` that do not exist.
-  public Kubelet(
-      KubeletApi cluster,
-      ImageCatalogue images,
-      Addresses addresses,
-      Path stateFolder,
-      List<String> nodes) {
-    this.cluster = cluster;
-    this.processes = new Processes(stateFolder);
-    processes.killOrphans();
-    var volumes = new Volumes(stateFolder);
+  /// Starts the kubelet, and creates the default StorageClass and the `nodes` that do not exist.
+  public Kubelet(ApiClient client, SSLContext tls, Machine machine, List<String> nodes)
+      throws IOException {
+    Path folder = machine.stateFolder();
+    Addresses addresses = machine.addresses();
+    nodes.forEach(node -> Nodes.register(client, node));
+    this.cluster = KubeletApi.watch(client, changes::release);
+    var volumes = new Volumes(folder);
+    var hosts = new HostsFile(folder.resolve("hosts"), addresses);
     this.site =
         new PodWorker.Site(
-            cluster,
-            images,
-            addresses,
-            new HostsFile(stateFolder.resolve("hosts"), addresses),
-            volumes,
-            processes,
-            stateFolder);
+            cluster, machine.images(), addresses, hosts, volumes, machine.processes(), folder);
     this.provisioner = new Provisioner(cluster, volumes);
-    nodes.forEach(node -> cluster.create("nodes", Nodes.fresh(node)));
-    this.watch = cluster.watch(WATCHED, this::look);
-    look();
+    this.services = new ServiceProxy(cluster);
+    this.logs = new LogServer(addresses.controlPlane(), tls, cluster.pods(), folder);
+    // The Pods of a previous run have no process yet.
+    cluster.pods().all().forEach(pod -> reportUnready(pod, "KubeletStarted"));
+    this.loop = Thread.ofVirtual().name("kubelet").start(this::work);
   }
 
-  /// The log file of one run of a container, relative to the state directory.
-  public static Path logFile(
-      String namespace, String pod, String uid, String container, int restart) {
-    return PodWorker.logFile(namespace, pod, uid, container, restart);
+  /// The Pods of all namespaces.
+  public List<ObjectNode> pods() {
+    return cluster.pods().all();
   }
 
-  /// The directory of a container's log files, relative to the state directory.
-  public static Path logFolder(String namespace, String pod, String uid, String container) {
-    return PodWorker.logFolder(namespace, pod, uid, container);
-  }
-
-  private synchronized void look() {
-    if (closed) {
-      return;
-    }
-    List<ObjectNode> nodes = cluster.list("nodes");
-    List<ObjectNode> pods = cluster.list("pods");
-    List<ObjectNode> claims = cluster.list("persistentvolumeclaims");
-    List<ObjectNode> volumes = cluster.list("persistentvolumes");
-    nodes.forEach(this::report);
-    site.hosts().update(pods, cluster.list("services"));
-    for (ObjectNode pod : pods) {
-      if (Json.text(pod, "spec", "nodeName").isEmpty()) {
-        schedule(pod, nodes);
+  private void work() {
+    try {
+      while (true) {
+        changes.acquire();
+        changes.drainPermits();
+        try {
+          sync();
+        } catch (ApiException | UncheckedIOException e) {
+          Thread.sleep(RETRY);
+          LOG.warn("cannot sync the nodes, will retry: {}", e.getMessage());
+          changes.release();
+        }
       }
-    }
-    provisioner.reconcile(claims, volumes, pods);
-    run(pods, nodes);
-  }
-
-  private void report(ObjectNode node) {
-    cluster.update("nodes", "", Json.text(node, "metadata", "name"), Nodes::withStatus);
-  }
-
-  private void schedule(ObjectNode pod, List<ObjectNode> nodes) {
-    if (Json.has(pod, "metadata", "deletionTimestamp")) {
-      abandon(pod);
-      return;
-    }
-    // The choice for the previous Pod may have changed the claims, so they are read again.
-    List<ObjectNode> claims =
-        cluster.list("persistentvolumeclaims").stream()
-            .filter(claim -> PodJson.uses(pod, claim))
-            .toList();
-    switch (Scheduler.choose(
-        pod, nodes, cluster.list("pods"), claims, cluster.list("persistentvolumes"))) {
-      case Scheduler.Node(String node) -> {
-        claims.forEach(claim -> provisioner.selectNode(claim, node));
-        assign(pod, node);
-      }
-      case Scheduler.Unschedulable(String why) -> unschedulable(pod, why);
+    } catch (InterruptedException _) {
+      // The kubelet is being closed.
     }
   }
 
-  /// Ends a Pod that was deleted before it got a node.
-  private void abandon(ObjectNode pod) {
-    String namespace = Json.text(pod, "metadata", "namespace");
-    String name = Json.text(pod, "metadata", "name");
-    cluster.update(
-        "pods",
-        namespace,
-        name,
-        next -> {
-          if (Json.has(next, "metadata", "deletionTimestamp")) {
-            Json.with(next, "status").put("phase", "Failed");
-          }
-          return next;
-        });
-    cluster.remove("pods", namespace, name, Json.text(pod, "metadata", "uid"));
-  }
-
-  private void assign(ObjectNode pod, String node) {
-    String namespace = Json.text(pod, "metadata", "namespace");
-    String name = Json.text(pod, "metadata", "name");
-    cluster.update(
-        "pods",
-        namespace,
-        name,
-        next -> {
-          Json.with(next, "spec").put("nodeName", node);
-          return next;
-        });
-    cluster.event(
-        pod,
-        "Normal",
-        "Scheduled",
-        "Successfully assigned " + namespace + "/" + name + " to " + node);
-  }
-
-  private void unschedulable(ObjectNode pod, String why) {
-    cluster.update(
-        "pods",
-        Json.text(pod, "metadata", "namespace"),
-        Json.text(pod, "metadata", "name"),
-        next -> {
-          ObjectNode status = Json.with(next, "status");
-          status.put("phase", "Pending");
-          PodStatus.condition(status, "PodScheduled", false, "Unschedulable");
-          Json.withArray(status, "conditions")
-              .forEach(condition -> {
-                if (Json.text(condition, "type").equals("PodScheduled")) {
-                  ((ObjectNode) condition).put("message", why);
-                }
-              });
-          return next;
-        });
-  }
-
-  private void run(List<ObjectNode> pods, List<ObjectNode> nodes) {
-    Map<String, Boolean> lost =
-        nodes.stream()
-            .collect(Collectors.toMap(node -> Json.text(node, "metadata", "name"), Nodes::isLost));
-    var present = new HashSet<String>();
-    for (ObjectNode pod : pods) {
-      String node = Json.text(pod, "spec", "nodeName");
-      String uid = Json.text(pod, "metadata", "uid");
-      if (node.isEmpty()) {
-        continue;
-      }
-      present.add(uid);
-      PodWorker worker = workers.computeIfAbsent(uid, _ -> PodWorker.start(site, pod));
-      // A deleted node's processes are killed too, but its Pods' status is not updated.
-      worker.setLost(lost.getOrDefault(node, true));
-      if (lost.getOrDefault(node, false) && !PodJson.isOver(pod)) {
-        reportLost(pod);
-      }
-      worker.wake();
-    }
-    workers.forEach((uid, worker) -> {
-      if (!present.contains(uid)) {
-        worker.wake();
-      }
-    });
+  private void sync() {
+    List<ObjectNode> pods = pods();
+    site.hosts().update(pods, cluster.services().all());
+    services.update();
+    pods.stream().filter(pod -> Json.has(pod, "spec", "nodeName")).forEach(this::assign);
     workers.values().removeIf(PodWorker::isDone);
+    workers.values().forEach(PodWorker::wake);
+    String address = site.addresses().controlPlane();
+    for (ObjectNode node : cluster.nodes().all()) {
+      cluster.nodes().updateStatus(node, next -> Nodes.fillStatus(next, address));
+    }
+    provisioner.reconcile();
   }
 
-  /// Marks a Pod on an unreachable node as unready, as Kubernetes' node controller does.
-  private void reportLost(ObjectNode pod) {
-    cluster.update(
-        "pods",
-        Json.text(pod, "metadata", "namespace"),
-        Json.text(pod, "metadata", "name"),
-        next -> {
-          PodStatus.condition(Json.with(next, "status"), "Ready", false, "NodeLost");
-          return next;
-        });
+  /// A deleted node's processes are killed too, but its Pods keep their last status.
+  private void assign(ObjectNode pod) {
+    Optional<Boolean> lost =
+        cluster.nodes().get("", Json.text(pod, "spec", "nodeName")).map(Nodes::isLost);
+    workers
+        .computeIfAbsent(Json.uid(pod), _ -> PodWorker.start(site, pod, lost.orElse(true)))
+        .setLost(lost.orElse(true));
+    if (lost.orElse(false)) {
+      reportUnready(pod, "NodeLost");
+    }
+  }
+
+  private void reportUnready(ObjectNode pod, String reason) {
+    cluster
+        .pods()
+        .updateStatus(
+            pod,
+            next -> {
+              if (Json.condition(next, "Ready") && !PodJson.isOver(next)) {
+                PodStatus.condition(Json.with(next, "status"), "Ready", "False", reason);
+              }
+            });
   }
 
   /// Stops the processes of all Pods gracefully and in parallel. The Pod objects are kept.
   @Override
   public void close() {
     try {
-      watch.close();
-    } catch (Exception e) {
-      throw new IllegalStateException("cannot stop watching", e);
-    }
-    List<PodWorker> all;
-    synchronized (this) {
-      closed = true;
-      all = List.copyOf(workers.values());
-    }
-    all.forEach(PodWorker::close);
-    for (PodWorker worker : all) {
-      try {
+      loop.interrupt();
+      loop.join(SHUTDOWN_BOUND);
+      workers.values().forEach(PodWorker::close);
+      for (PodWorker worker : workers.values()) {
         worker.awaitEnd(SHUTDOWN_BOUND);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
       }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
-    processes.killOrphans();
-    processes.close();
+    services.close();
+    logs.close();
+    cluster.close();
   }
 }

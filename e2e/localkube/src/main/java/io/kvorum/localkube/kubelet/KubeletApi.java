@@ -1,40 +1,56 @@
 package io.kvorum.localkube.kubelet;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.nio.file.Path;
+import io.kvorum.localkube.api.ApiClient;
+import io.kvorum.localkube.api.ApiException;
+import io.kvorum.localkube.api.WatchedResource;
+import io.kvorum.localkube.json.Json;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/// The API operations that the kubelet needs. Returned objects are shared: copy one before changing
-/// it.
-public interface KubeletApi {
+/// The kubelet's view of the API: the resources that it watches, and a client for the rest.
+record KubeletApi(
+    ApiClient client,
+    WatchedResource nodes,
+    WatchedResource pods,
+    WatchedResource services,
+    WatchedResource claims,
+    WatchedResource volumes)
+    implements AutoCloseable {
 
-  /// All objects of a resource (`pods`, `nodes`, ...), in all namespaces.
-  List<ObjectNode> list(String resource);
+  private static final Logger LOG = LoggerFactory.getLogger(KubeletApi.class);
 
-  /// One object; the namespace is "" for cluster-scoped objects.
-  Optional<ObjectNode> get(String resource, String namespace, String name);
+  static KubeletApi watch(ApiClient client, Runnable changed) {
+    return new KubeletApi(
+        client,
+        new WatchedResource(client, "nodes", changed),
+        new WatchedResource(client, "pods", changed),
+        new WatchedResource(client, "services", changed),
+        new WatchedResource(client, "persistentvolumeclaims", changed),
+        new WatchedResource(client, "persistentvolumes", changed));
+  }
 
-  /// Creates an object unless it exists.
-  void create(String resource, ObjectNode object);
-
-  /// Atomically applies `change` to a copy of the object, including its status and metadata. Writes
-  /// nothing if the result is equal. Returns empty if the object is gone.
-  Optional<ObjectNode> update(
-      String resource, String namespace, String name, UnaryOperator<ObjectNode> change);
-
-  /// Removes the object at once if it still has this uid: the last step of its deletion.
-  void remove(String resource, String namespace, String name, String uid);
-
-  /// Records an event about an object.
+  /// Records an Event about a Pod, if the API server takes it. It does not in a namespace that is
+  /// being deleted.
   ///
   /// @param type `Normal` or `Warning`
-  void event(ObjectNode about, String type, String reason, String message);
+  void event(ObjectNode pod, String type, String reason, String message) {
+    ObjectNode event = Json.object();
+    event.putObject("metadata").put("generateName", Json.name(pod) + ".");
+    event.set("involvedObject", Json.reference("Pod", pod));
+    event.put("type", type).put("reason", reason).put("message", message).put("count", 1);
+    event.put("firstTimestamp", PodStatus.now()).put("lastTimestamp", PodStatus.now());
+    event.putObject("source").put("component", "kubelet");
+    try {
+      client.create(ApiClient.path("events", Json.namespace(pod)), event);
+    } catch (ApiException e) {
+      LOG.debug("cannot record the Event {} of {}", reason, Json.name(pod), e);
+    }
+  }
 
-  /// A kubeconfig that authenticates as this service account.
-  Path credentials(String namespace, String serviceAccount);
-
-  /// Calls `changed` soon after each change to one of these resources, never concurrently.
-  AutoCloseable watch(List<String> resources, Runnable changed);
+  @Override
+  public void close() {
+    List.of(nodes, pods, services, claims, volumes).forEach(WatchedResource::close);
+  }
 }

@@ -1,58 +1,58 @@
 package io.kvorum.localkube.kubelet;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.localkube.api.ApiClient;
 import io.kvorum.localkube.json.Json;
+import java.util.List;
 
 /// The simulated nodes. All Pods run on one machine, but node names let users try out spreading and
 /// node failures.
+///
+/// Nodes send no heartbeats, so a busy or suspended machine loses none by accident. A node that is
+/// told to be lost reports the status that Kubernetes gives to a silent one.
 public final class Nodes {
 
   /// Setting this annotation to `true` makes a node unreachable: its processes die, the status of
   /// its Pods is no longer updated, and it becomes NotReady.
   public static final String LOST = "localkube.kvorum.io/lost";
 
+  static final String HOSTNAME = "kubernetes.io/hostname";
+
   private Nodes() {}
 
-  static ObjectNode fresh(String name) {
+  /// Creates a node unless it exists.
+  public static void register(ApiClient client, String name) {
     ObjectNode node = Json.object();
-    node.put("apiVersion", "v1").put("kind", "Node");
     ObjectNode metadata = node.putObject("metadata").put("name", name);
-    metadata
-        .putObject("labels")
-        .put("kubernetes.io/hostname", name)
-        .put("kubernetes.io/os", "linux");
-    node.putObject("spec");
-    return withStatus(node);
+    metadata.putObject("labels").put(HOSTNAME, name).put("kubernetes.io/os", "linux");
+    client.create(ApiClient.path("nodes", ""), node);
   }
 
   static boolean isLost(ObjectNode node) {
     return Json.text(node, "metadata", "annotations", LOST).equals("true");
   }
 
-  static boolean isReady(ObjectNode node) {
-    return PodStatus.isReady(node);
-  }
-
-  /// A copy of the node with a status that matches its annotation.
-  static ObjectNode withStatus(ObjectNode node) {
-    ObjectNode next = node.deepCopy();
-    ObjectNode status = Json.with(next, "status");
-    PodStatus.condition(status, "Ready", !isLost(node), "NodeStatusUnknown");
-    if (!status.has("nodeInfo")) {
-      Json.with(status, "nodeInfo")
-          .put("kubeletVersion", "v1.32.0-localkube")
-          .put("osImage", System.getProperty("os.name"))
-          .put("operatingSystem", "linux")
-          .put("architecture", System.getProperty("os.arch"))
-          .put("kernelVersion", System.getProperty("os.version"))
-          .put("containerRuntimeVersion", "process://1");
-      ObjectNode address = status.putArray("addresses").addObject();
-      address.put("type", "InternalIP").put("address", "127.0.0.1");
-      Json.with(status, "capacity")
-          .put("cpu", Integer.toString(Runtime.getRuntime().availableProcessors()))
+  /// Gives the node the status that matches its annotation.
+  ///
+  /// @param address where the [LogServer] listens
+  static void fillStatus(ObjectNode node, String address) {
+    ObjectNode status = Json.with(node, "status");
+    PodStatus.condition(status, "Ready", isLost(node) ? "Unknown" : "True", "NodeStatusUnknown");
+    Json.with(status, "nodeInfo")
+        .put("kubeletVersion", "localkube")
+        .put("osImage", System.getProperty("os.name"))
+        .put("operatingSystem", "linux")
+        .put("kernelVersion", System.getProperty("os.version"))
+        .put("containerRuntimeVersion", "process://1");
+    status.putArray("addresses").addObject().put("type", "InternalIP").put("address", address);
+    Json.with(status, "daemonEndpoints", "kubeletEndpoint").put("Port", LogServer.PORT);
+    // Nothing is reserved for a Pod, so a node has room for any reasonable request.
+    for (String field : List.of("capacity", "allocatable")) {
+      Json.with(status, field)
+          .put("cpu", "64")
+          .put("memory", "256Gi")
+          .put("ephemeral-storage", "1Ti")
           .put("pods", "110");
-      Json.with(status, "allocatable").put("pods", "110");
     }
-    return next;
   }
 }

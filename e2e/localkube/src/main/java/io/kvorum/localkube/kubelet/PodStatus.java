@@ -13,13 +13,6 @@ final class PodStatus {
 
   private PodStatus() {}
 
-  static boolean isReady(ObjectNode pod) {
-    return Json.items(pod, "status", "conditions").stream()
-        .anyMatch(condition ->
-            Json.text(condition, "type").equals("Ready")
-                && Json.text(condition, "status").equals("True"));
-  }
-
   /// The containers of a Pod.
   ///
   /// @param initDone whether all init containers have succeeded
@@ -27,10 +20,9 @@ final class PodStatus {
   record Runs(
       List<ContainerRun> init, List<ContainerRun> main, boolean initDone, boolean stopped) {}
 
-  /// A copy of the Pod with its status brought up to date.
-  static ObjectNode withStatus(ObjectNode pod, Runs runs, String address) {
-    ObjectNode next = pod.deepCopy();
-    ObjectNode status = Json.with(next, "status");
+  /// Brings the Pod's status up to date.
+  static void fill(ObjectNode pod, Runs runs, String address) {
+    ObjectNode status = Json.with(pod, "status");
     String phase = phase(pod, runs);
     status.put("phase", phase);
     status.put("hostIP", "127.0.0.1");
@@ -40,23 +32,22 @@ final class PodStatus {
       status.put("startTime", now());
     }
     boolean ready = runs.initDone() && runs.main().stream().allMatch(ContainerRun::isReady);
-    condition(status, "PodScheduled", true, "");
-    condition(status, "Initialized", runs.initDone(), "ContainersNotInitialized");
+    condition(status, "PodScheduled", "True", "");
+    condition(status, "Initialized", truth(runs.initDone()), "ContainersNotInitialized");
     String unready =
         switch (phase) {
           case "Succeeded" -> "PodCompleted";
           case "Failed" -> "PodFailed";
           default -> "ContainersNotReady";
         };
-    condition(status, "ContainersReady", ready, unready);
-    condition(status, "Ready", ready, unready);
+    condition(status, "ContainersReady", truth(ready), unready);
+    condition(status, "Ready", truth(ready), unready);
     ArrayNode main = status.putArray("containerStatuses");
     runs.main().forEach(run -> main.add(run.status()));
     if (!runs.init().isEmpty()) {
       ArrayNode init = status.putArray("initContainerStatuses");
       runs.init().forEach(run -> init.add(run.status()));
     }
-    return next;
   }
 
   private static String phase(ObjectNode pod, Runs runs) {
@@ -81,26 +72,30 @@ final class PodStatus {
     if (allEnded && !always && !(anyEndedBadly && policy.equals("OnFailure"))) {
       return anyEndedBadly ? "Failed" : "Succeeded";
     }
-    if (runs.stopped() && !always) {
-      return "Failed";
+    if (runs.stopped()) {
+      return allEnded && !anyEndedBadly ? "Succeeded" : "Failed";
     }
     return anyStarted ? "Running" : "Pending";
   }
 
+  private static String truth(boolean holds) {
+    return holds ? "True" : "False";
+  }
+
   /// Sets a condition; its time changes only with its status.
-  static void condition(ObjectNode status, String type, boolean holds, String reasonIfNot) {
-    String value = holds ? "True" : "False";
+  static void condition(ObjectNode status, String type, String value, String reasonIfNot) {
+    boolean holds = value.equals("True");
     ArrayNode conditions = Json.withArray(status, "conditions");
     for (JsonNode each : conditions) {
       if (Json.text(each, "type").equals(type)) {
-        fill((ObjectNode) each, value, holds ? "" : reasonIfNot);
+        set((ObjectNode) each, value, holds ? "" : reasonIfNot);
         return;
       }
     }
-    fill(conditions.addObject().put("type", type), value, holds ? "" : reasonIfNot);
+    set(conditions.addObject().put("type", type), value, holds ? "" : reasonIfNot);
   }
 
-  private static void fill(ObjectNode condition, String value, String reason) {
+  private static void set(ObjectNode condition, String value, String reason) {
     if (!Json.text(condition, "status").equals(value)) {
       condition.put("status", value);
       condition.put("lastTransitionTime", now());
@@ -111,7 +106,7 @@ final class PodStatus {
     }
   }
 
-  private static String now() {
+  static String now() {
     return Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
   }
 }

@@ -31,6 +31,9 @@ final class PodWorker {
   private static final Duration RETRY = Duration.ofSeconds(1);
   private static final long DEFAULT_GRACE_SECONDS = 30;
 
+  /// Where a container gets its service account's token. A process gets a kubeconfig instead.
+  private static final String TOKEN_MOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
+
   /// What all workers share.
   record Site(
       KubeletApi cluster,
@@ -52,47 +55,40 @@ final class PodWorker {
   private final Thread thread;
   private volatile boolean closing;
   private volatile boolean lost;
+  private String lastWarning = "";
   private String refreshedVersion = "";
   private long refreshedAt;
 
-  private PodWorker(Site site, ObjectNode pod) {
+  private PodWorker(Site site, ObjectNode pod, boolean lost) {
     this.site = site;
-    this.namespace = Json.text(pod, "metadata", "namespace");
-    this.name = Json.text(pod, "metadata", "name");
-    this.uid = Json.text(pod, "metadata", "uid");
-    this.address = site.addresses().of(namespace, name, uid);
-    this.init = runs(pod, "initContainers", "initContainerStatuses");
-    this.main = runs(pod, "containers", "containerStatuses");
+    this.lost = lost;
+    this.namespace = Json.namespace(pod);
+    this.name = Json.name(pod);
+    this.uid = Json.uid(pod);
+    this.address = site.addresses().ofPod(pod);
+    this.init = runs(pod, "initContainers");
+    this.main = runs(pod, "containers");
     this.thread = Thread.ofVirtual().name("pod-" + name).unstarted(this::work);
   }
 
-  static PodWorker start(Site site, ObjectNode pod) {
-    var worker = new PodWorker(site, pod);
+  static PodWorker start(Site site, ObjectNode pod, boolean lost) {
+    var worker = new PodWorker(site, pod, lost);
     worker.thread.start();
     return worker;
   }
 
-  private List<ContainerRun> runs(ObjectNode pod, String specs, String statuses) {
+  private List<ContainerRun> runs(ObjectNode pod, String specs) {
     var runs = new ArrayList<ContainerRun>();
     for (JsonNode container : Json.items(pod, "spec", specs)) {
       String containerName = Json.text(container, "name");
-      JsonNode before =
-          Json.items(pod, "status", statuses).stream()
-              .filter(status -> Json.text(status, "name").equals(containerName))
-              .findFirst()
-              .orElse(null);
       runs.add(
           new ContainerRun(
               container,
-              before,
+              PodJson.containerStatus(pod, containerName),
               new ContainerRun.Dependencies(
                   uid + "-" + containerName, site.processes(), this::wake, this::warn)));
     }
     return List.copyOf(runs);
-  }
-
-  String uid() {
-    return uid;
   }
 
   boolean isDone() {
@@ -121,10 +117,16 @@ final class PodWorker {
     thread.join(bound);
   }
 
-  private void warn(String reason, String message) {
-    site.cluster()
-        .get("pods", namespace, name)
-        .ifPresent(pod -> site.cluster().event(pod, "Warning", reason, message));
+  private Optional<ObjectNode> pod() {
+    return site.cluster().pods().get(namespace, name).filter(now -> Json.uid(now).equals(uid));
+  }
+
+  /// A retry that fails the same way adds no Event.
+  private synchronized void warn(String reason, String message) {
+    if (!lastWarning.equals(reason + message)) {
+      lastWarning = reason + message;
+      pod().ifPresent(pod -> site.cluster().event(pod, "Warning", reason, message));
+    }
   }
 
   private void work() {
@@ -142,10 +144,7 @@ final class PodWorker {
 
   /// Syncs the Pod once. Returns false when the worker is finished.
   private boolean turn() {
-    Optional<ObjectNode> pod =
-        site.cluster()
-            .get("pods", namespace, name)
-            .filter(now -> Json.text(now, "metadata", "uid").equals(uid));
+    Optional<ObjectNode> pod = pod();
     if (closing) {
       stopAll(Duration.ofSeconds(DEFAULT_GRACE_SECONDS));
       return false;
@@ -191,19 +190,16 @@ final class PodWorker {
   }
 
   private void terminate(ObjectNode pod) {
-    if (Json.number(pod, 0, "metadata", "deletionGracePeriodSeconds") > 0) {
-      site.cluster()
-          .event(pod, "Normal", "Killing", "Stopping container " + main.getFirst().name());
-    }
+    main.stream()
+        .filter(run -> run.state() instanceof ContainerRun.Running)
+        .forEach(run -> site.cluster().event(pod, "Normal", "Killing", "Stopping container " + run.name()));
     stopAll(
         Duration.ofSeconds(
             Json.number(pod, DEFAULT_GRACE_SECONDS, "metadata", "deletionGracePeriodSeconds")));
-    publish(true);
+    publish(pod, true);
     site.volumes().remove(uid);
-    site.cluster().remove("pods", namespace, name, uid);
-    if (!Json.items(pod, "metadata", "finalizers").isEmpty()) {
-      await(IDLE_LOOK);
-    }
+    site.cluster().client().delete(site.cluster().pods().path(pod), uid);
+    await(IDLE_LOOK);
   }
 
   /// Starts the containers that are due. Returns the delay until the next sync.
@@ -222,7 +218,7 @@ final class PodWorker {
         wait = shorter(wait, maybeStart(run, pod, policy));
       }
     }
-    publish(false);
+    publish(pod, false);
     return wait;
   }
 
@@ -319,25 +315,20 @@ final class PodWorker {
 
   private void refuse(ContainerRun run, String reason, @Nullable String message) {
     String words = message == null ? "" : message;
-    var waiting = new ContainerRun.Waiting(reason, words);
-    if (!run.state().equals(waiting)) {
-      run.waitFor(reason, words);
-      warn("Failed", words);
-    }
+    run.waitFor(reason, words);
+    warn("Failed", words);
   }
 
   private Processes.Start launch(
-      ContainerRun run, ImageCatalogue.Image image, ContainerCommand.Place place) {
+      ContainerRun run, ImageCatalogue.Image image, ContainerCommand.Place place) throws IOException {
     ContainerCommand line = ContainerCommand.of(run.spec(), image, place);
     line.environment().putIfAbsent("HOSTNAME", name);
-    if (!"false".equals(Json.text(place.pod(), "spec", "automountServiceAccountToken"))) {
+    Path folder = site.stateFolder().resolve("pods").resolve(uid);
+    if (place.mounts().containsKey(TOKEN_MOUNT)) {
+      Path kubeconfig = folder.resolve("kubeconfig");
       String account = Json.text(place.pod(), "spec", "serviceAccountName");
-      line.environment()
-          .put(
-              "KUBECONFIG",
-              site.cluster()
-                  .credentials(namespace, account.isEmpty() ? "default" : account)
-                  .toString());
+      site.cluster().client().writeKubeconfig(kubeconfig, namespace, account);
+      line.environment().put("KUBECONFIG", kubeconfig.toString());
     }
     boolean mounted = image.namedHosts() == ImageCatalogue.NamedHosts.MOUNT;
     if (!mounted) {
@@ -354,33 +345,16 @@ final class PodWorker {
         line,
         mounted ? site.hosts().path() : null,
         Volumes.readOnly(run.spec(), place),
-        site.stateFolder().resolve("pods").resolve(uid),
-        log(namespace, name, uid, run.name(), run.nextRestartCount()));
+        folder,
+        LogServer.file(site.stateFolder(), place.pod(), run.name(), run.nextRestartCount()));
   }
 
-  /// The log file of one run of a container, relative to the state directory.
-  static Path logFile(String namespace, String pod, String uid, String container, int restart) {
-    return logFolder(namespace, pod, uid, container).resolve(restart + ".log");
-  }
-
-  static Path logFolder(String namespace, String pod, String uid, String container) {
-    return Path.of("logs", namespace + "_" + pod + "_" + uid, container);
-  }
-
-  private Path log(String namespace, String pod, String uid, String container, int restart) {
-    return site.stateFolder().resolve(logFile(namespace, pod, uid, container, restart));
-  }
-
-  private void publish(boolean stopped) {
+  private void publish(ObjectNode pod, boolean stopped) {
     var runs = new PodStatus.Runs(init, main, initDone(), stopped);
-    site.cluster()
-        .update(
-            "pods",
-            namespace,
-            name,
-            now ->
-                Json.text(now, "metadata", "uid").equals(uid) && !PodJson.isOver(now)
-                    ? PodStatus.withStatus(now, runs, address)
-                    : now);
+    site.cluster().pods().updateStatus(pod, next -> {
+      if (!PodJson.isOver(next) && !lost) {
+        PodStatus.fill(next, runs, address);
+      }
+    });
   }
 }

@@ -1,5 +1,6 @@
 package io.kvorum.localkube.kubelet;
 
+import io.kvorum.localkube.json.PodJson;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.localkube.json.Json;
 import java.io.IOException;
@@ -80,12 +81,8 @@ record Probe(
   }
 
   private static int port(JsonNode container, String port) {
-    for (JsonNode each : Json.items(container, "ports")) {
-      if (Json.text(each, "name").equals(port)) {
-        return (int) Json.number(each, 0, "containerPort");
-      }
-    }
-    return Integer.parseInt(port);
+    return PodJson.port(container, port)
+        .orElseThrow(() -> new ContainerCommand.Missing("a probe names the unknown port " + port));
   }
 
   /// Runs the probe once. Returns the failure, or empty on success.

@@ -30,7 +30,6 @@ public final class Processes implements AutoCloseable {
   private static final long KILL_TIMEOUT_SECONDS = 10;
 
   private final Path pids;
-  private final Path work;
 
   /// The `unshare` flags for a private mount namespace.
   private final String unsharing = "root".equals(System.getProperty("user.name")) ? "-m" : "-rm";
@@ -44,7 +43,6 @@ public final class Processes implements AutoCloseable {
   /// @param stateFolder the parent directory of `pids/`
   public Processes(Path stateFolder) {
     this.pids = stateFolder.resolve("pids");
-    this.work = stateFolder;
     try {
       Files.createDirectories(pids);
     } catch (IOException e) {
@@ -64,6 +62,13 @@ public final class Processes implements AutoCloseable {
       List<Path> readOnly,
       Path folder,
       Path log) {}
+
+  /// Starts a program that is not a container, in the folder of its log.
+  public Process start(String name, List<String> command, Map<String, String> environment, Path log)
+      throws IOException {
+    var line = new ContainerCommand(command, environment);
+    return start(new Start(name, line, null, List.of(), log.resolveSibling(""), log));
+  }
 
   /// Starts it; standard output and error are appended to the log.
   Process start(Start start) throws IOException {
@@ -144,53 +149,34 @@ public final class Processes implements AutoCloseable {
     }
   }
 
-  /// Kills the processes that a previous run left behind, and returns how many there were.
-  public int killOrphans() {
-    int killed = 0;
+  /// Kills the processes that a previous run left behind.
+  public void killOrphans() {
     try (Stream<Path> files = Files.list(pids)) {
       for (Path file : files.toList()) {
         String[] parts = Files.readString(file).trim().split(" ", -1);
-        if (parts.length == 2 && killIfSame(Long.parseLong(parts[0]), parts[1])) {
-          killed++;
+        if (parts.length == 2 && startTime(Long.parseLong(parts[0])).equals(parts[1])) {
+          ProcessHandle.of(Long.parseLong(parts[0])).ifPresent(Processes::kill);
         }
         Files.deleteIfExists(file);
       }
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + pids, e);
     }
-    return killed;
   }
 
-  private static boolean killIfSame(long pid, String startTime) {
-    if (!startTime(pid).equals(startTime)) {
-      return false;
-    }
-    return ProcessHandle.of(pid)
-        .map(process -> {
-          process.destroyForcibly();
-          try {
-            process.onExit().get(KILL_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-          } catch (Exception e) {
-            throw new IllegalStateException("process " + pid + " did not exit after SIGKILL", e);
-          }
-          return true;
-        })
-        .orElse(false);
+  private static void kill(ProcessHandle process) {
+    process.destroyForcibly();
+    process.onExit().orTimeout(KILL_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
   }
 
   /// The start time of a process, which distinguishes it from a later process with the same PID.
-  static String startTime(long pid) {
+  private static String startTime(long pid) {
     try {
       String stat = Files.readString(Path.of("/proc/" + pid + "/stat"));
       return stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[19];
     } catch (IOException e) {
       return "gone";
     }
-  }
-
-  /// The default working directory of processes.
-  Path workFolder() {
-    return work;
   }
 
   @Override

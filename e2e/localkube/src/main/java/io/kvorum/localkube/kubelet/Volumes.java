@@ -63,7 +63,7 @@ final class Volumes {
       Path local = folder.resolve(subPath);
       mounts.put(mountPath(mount), Files.exists(local) ? local : made(local));
     }
-    Path own = pods.resolve(Json.text(place.pod(), "metadata", "uid"));
+    Path own = pods.resolve(Json.uid(place.pod()));
     mounts.put(
         TerminationMessage.path(container),
         own.resolve("messages").resolve(Json.text(container, "name")));
@@ -115,7 +115,7 @@ final class Volumes {
   private Path folder(JsonNode volume, ContainerCommand.Place place) {
     ObjectNode pod = place.pod();
     String name = Json.text(volume, "name");
-    Path own = pods.resolve(Json.text(pod, "metadata", "uid")).resolve("volumes").resolve(name);
+    Path own = pods.resolve(Json.uid(pod)).resolve("volumes").resolve(name);
     if (isClaim(volume, place)) {
       return attach(volume, place);
     }
@@ -132,19 +132,17 @@ final class Volumes {
     ObjectNode pod = place.pod();
     KubeletApi cluster = place.cluster();
     String name = PodJson.claimName(pod, volume);
-    Optional<ObjectNode> claim =
-        cluster.get("persistentvolumeclaims", Json.text(pod, "metadata", "namespace"), name);
+    Optional<ObjectNode> claim = cluster.claims().get(Json.namespace(pod), name);
     ObjectNode bound =
         claim
-            .flatMap(found ->
-                cluster.get("persistentvolumes", "", Json.text(found, "spec", "volumeName")))
-            .orElseThrow(() -> new ContainerCommand.Missing("claim " + name + " has no volume"));
+            .flatMap(found -> cluster.volumes().get("", Json.text(found, "spec", "volumeName")))
+            .orElseThrow(() -> new Unmountable(Json.text(volume, "name"), "claim " + name + " has no volume"));
     String node = Json.text(pod, "spec", "nodeName");
     if (!List.of("", node).contains(Provisioner.nodeOf(bound))) {
       throw new Unmountable(Json.text(volume, "name"), "no matching NodeSelectorTerms");
     }
     boolean elsewhere =
-        cluster.list("pods").stream()
+        cluster.pods().all().stream()
             .filter(other -> PodJson.uses(other, claim.orElseThrow()))
             .filter(other -> Json.text(other, "status", "phase").equals("Running"))
             .anyMatch(other -> !Json.text(other, "spec", "nodeName").equals(node));
@@ -154,7 +152,7 @@ final class Volumes {
       throw new Unmountable(
           Json.text(volume, "name"), "Multi-Attach error: a Pod on another node uses the volume");
     }
-    return made(claim(Json.text(bound, "metadata", "name")));
+    return made(claim(Json.name(bound)));
   }
 
   private static void fillOwn(Path own, JsonNode volume, ContainerCommand.Place place) {

@@ -1,4 +1,4 @@
-/// Runs Pods as local processes, with addresses, host names, volumes and probes.
+/// Runs Pods as local processes, with addresses, host names, volumes, probes, Services and logs.
 @NullMarked
 package io.kvorum.localkube.kubelet;
 

@@ -20,7 +20,7 @@ final class Detached {
   private static final long LOOK_MILLIS = 200;
 
   /// The time allowed for startup, in addition to the wait for the clusters.
-  private static final Duration START = Duration.ofSeconds(60);
+  private static final Duration START = Duration.ofMinutes(4);
 
   private Detached() {}
 

@@ -1,9 +1,9 @@
 package io.kvorum.localkube.up;
 
+import io.kvorum.localkube.api.ApiClient;
+import io.kvorum.localkube.cluster.StateOption;
+import java.util.stream.Stream;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.localkube.api.ApiException;
-import io.kvorum.localkube.api.ResourceType;
-import io.kvorum.localkube.api.Selector;
 import io.kvorum.localkube.cluster.LocalKube;
 import io.kvorum.localkube.json.Json;
 import java.io.IOException;
@@ -15,72 +15,75 @@ import java.util.Optional;
 /// Installs this project's operator and sample cluster in a local Kubernetes.
 public final class Installation {
 
-  private static final String MANAGER = "kvorum-up";
+  private static final String NAMESPACE = "kvorum-system";
 
   private final LocalKube kubernetes;
-  private final Path manifests;
+  private final Path manifests = StateOption.root().resolve("manifests");
 
-  /// @param root the project's folder
-  public Installation(LocalKube kubernetes, Path root) {
+  public Installation(LocalKube kubernetes) {
     this.kubernetes = kubernetes;
-    this.manifests = root.resolve("manifests");
   }
 
-  /// Applies the CRDs, the RBAC objects and the operator. Runs on every start, to keep them
-  /// current.
-  public void operator() throws IOException {
-    for (ObjectNode object : Manifests.read(manifests)) {
-      apply(object);
+  /// Applies the CRDs, the RBAC objects and the operator, unless the user has handed them over to
+  /// Helm. Runs on every start, to keep them current.
+  public void operator() throws IOException, InterruptedException {
+    String releases = ApiClient.path("secrets", NAMESPACE) + "?labelSelector=owner%3Dhelm";
+    if (kubernetes.api().list(releases).isEmpty()) {
+      apply("--kustomize=" + manifests, "kvorum", NAMESPACE);
+      kubernetes.kubectl("wait", "--for=condition=Established", "--timeout=1m", "crd", "--all");
     }
   }
 
   /// Applies the sample cluster once per state directory, so that the user's changes are kept.
-  public void sampleOnce() throws IOException {
+  public void sampleOnce() throws IOException, InterruptedException {
     Path marker = kubernetes.folder().server("sample-applied");
     if (!Files.exists(marker)) {
-      sample();
+      apply("--filename=" + manifests.resolve("samples", "cluster.yaml"), "demo", "default");
       Files.writeString(marker, "");
     }
   }
 
-  public void sample() throws IOException {
-    for (ObjectNode object : Manifests.read(manifests.resolve("samples").resolve("cluster.yaml"))) {
-      apply(object);
-    }
-  }
-
-  private void apply(ObjectNode object) throws IOException {
-    try {
-      kubernetes.apply(object, MANAGER);
-    } catch (ApiException | IllegalArgumentException e) {
-      String name = Json.text(object, "kind") + " " + Json.text(object, "metadata", "name");
-      throw new IOException("cannot apply " + name + ": " + e.getMessage(), e);
-    }
+  /// Applies objects with the marks of a Helm release, so that the `helm install` of the docs can
+  /// adopt them.
+  private void apply(String source, String release, String namespace)
+      throws IOException, InterruptedException {
+    kubernetes.kubectl("apply", source, "--server-side", "--force-conflicts", "--field-manager=helm");
+    kubernetes.kubectl("label", source, "--overwrite", "app.kubernetes.io/managed-by=Helm");
+    kubernetes.kubectl(
+        "annotate",
+        source,
+        "--overwrite",
+        "meta.helm.sh/release-name=" + release,
+        "meta.helm.sh/release-namespace=" + namespace);
   }
 
   /// All StoreClusters, or none if the CRD is not installed.
   public List<ObjectNode> clusters() {
-    Optional<ResourceType> type =
-        kubernetes.api().catalogue().ofKind("kvorum.io/v1alpha1", "StoreCluster");
-    return type.map(found -> kubernetes.api().all(found, "")).orElse(List.of());
+    return kubernetes.api().list("/apis/kvorum.io/v1alpha1/storeclusters");
   }
 
   /// The Pods of a cluster.
   public List<ObjectNode> members(ObjectNode cluster) {
-    ObjectNode labels = Json.object();
-    labels.put("kvorum.io/cluster", Json.text(cluster, "metadata", "name"));
-    Selector selector = Selector.ofLabels(labels);
-    return kubernetes
-        .api()
-        .all(kubernetes.api().type("pods"), Json.text(cluster, "metadata", "namespace"))
-        .stream()
-        .filter(selector::selects)
+    return pods(Json.namespace(cluster))
+        .filter(pod -> Json.text(pod, "metadata", "labels", "kvorum.io/cluster").equals(Json.name(cluster)))
         .toList();
   }
 
   /// The Pods of the operator.
-  public List<ObjectNode> operatorPods() {
-    return kubernetes.api().all(kubernetes.api().type("pods"), "kvorum-system");
+  List<ObjectNode> operatorPods() {
+    return pods(NAMESPACE).toList();
+  }
+
+  private Stream<ObjectNode> pods(String namespace) {
+    return kubernetes.pods().stream().filter(pod -> Json.namespace(pod).equals(namespace));
+  }
+
+  /// The address of a cluster's Service for clients, if it has one yet.
+  Optional<String> clientAddress(ObjectNode cluster) {
+    return kubernetes
+        .api()
+        .get(ApiClient.path("services", Json.namespace(cluster), Json.name(cluster) + "-client"))
+        .map(service -> Json.text(service, "spec", "clusterIP"));
   }
 
   /// True when the cluster serves, and all members that its spec asks for are ready.

@@ -1,8 +1,8 @@
 package io.kvorum.localkube.up;
 
+import java.util.Optional;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
-import java.nio.file.Path;
 import java.util.List;
 
 /// The endpoints and suggested commands that `up` prints when it is ready.
@@ -12,42 +12,29 @@ final class NextSteps {
 
   private NextSteps() {}
 
-  static String text(Installation installation, Path kubeconfig, String launcher) {
-    var text = new StringBuilder();
-    text.append("\n  export KUBECONFIG=").append(kubeconfig).append('\n');
+  static String text(Installation installation, String shellLine) {
+    var text = new StringBuilder("\nThis gives a shell kubectl, helm and the cluster:\n");
+    text.append("  ").append(shellLine).append('\n');
     for (ObjectNode cluster : installation.clusters()) {
       List<ObjectNode> members = installation.members(cluster);
-      String name = Json.text(cluster, "metadata", "name");
-      text.append("\nMembers of ").append(name).append(":\n");
-      for (ObjectNode pod : members) {
-        text.append("  ")
-            .append(Json.text(pod, "metadata", "name"))
-            .append("  http://")
-            .append(Json.text(pod, "status", "podIP"))
-            .append(CLIENT_PORT)
-            .append('\n');
-      }
-      if (!members.isEmpty()) {
-        commands(text, name, members, launcher);
+      Optional<String> address = installation.clientAddress(cluster);
+      if (!members.isEmpty() && address.isPresent()) {
+        text.append(commands(Json.name(cluster), address.get() + CLIENT_PORT, members));
       }
     }
     return text.toString();
   }
 
-  private static void commands(
-      StringBuilder text, String cluster, List<ObjectNode> members, String launcher) {
-    List<String> endpoints =
-        members.stream().map(pod -> Json.text(pod, "status", "podIP") + CLIENT_PORT).toList();
-    String first = Json.text(members.getFirst(), "metadata", "name");
-    text.append("\nTry next:\n");
-    for (String command :
-        List.of(
-            "kubectl get kvc,pods -o wide",
-            launcher + " ctl --endpoints=" + String.join(",", endpoints) + " put greeting hello",
-            "kubectl scale kvc/" + cluster + " --replicas=" + (members.size() == 5 ? 3 : 5),
-            launcher + " localkube fault kill " + first,
-            "kubectl get kvc " + cluster + " -w")) {
-      text.append("  ").append(command).append('\n');
-    }
+  private static String commands(String cluster, String endpoint, List<ObjectNode> members) {
+    return """
+
+        The Service %1$s-client is at %2$s. Try next:
+          kubectl get kvc,pods -o wide
+          ./kvorum ctl --endpoints=%2$s put greeting hello
+          kubectl scale kvc/%1$s --replicas=%3$d
+          ./kvorum localkube fault kill %4$s
+          kubectl kvorum status %1$s
+        """
+        .formatted(cluster, endpoint, members.size() == 5 ? 3 : 5, Json.name(members.getFirst()));
   }
 }

@@ -2,32 +2,25 @@ package io.kvorum.localkube.up;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.kvorum.localkube.cluster.LocalKube;
 import io.kvorum.localkube.json.Json;
-import io.kvorum.localkube.store.StoreWatch;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /// Prints one line for each change during start-up, with the elapsed time.
 public final class StartupProgress {
 
-  private static final long LOOK_MILLIS = 500;
+  private static final Duration LOOK = Duration.ofMillis(300);
 
-  private final LocalKube kubernetes;
-  private final Installation installation;
   private final PrintWriter out;
   private final long start = System.nanoTime();
   private final Set<String> reported = new LinkedHashSet<>();
 
-  public StartupProgress(LocalKube kubernetes, Installation installation, PrintWriter out) {
-    this.kubernetes = kubernetes;
-    this.installation = installation;
+  public StartupProgress(PrintWriter out) {
     this.out = out;
   }
 
@@ -38,36 +31,30 @@ public final class StartupProgress {
   }
 
   /// Waits for a condition and prints changes in the meantime. Returns false on timeout.
-  public boolean await(Duration bound, BooleanSupplier condition) throws InterruptedException {
+  public boolean await(Installation installation, Duration bound, BooleanSupplier condition)
+      throws InterruptedException {
     long end = System.nanoTime() + bound.toNanos();
-    try (StoreWatch watch = kubernetes.api().changes(key -> !key.resource().startsWith("leases"))) {
-      while (true) {
-        report();
-        if (condition.getAsBoolean()) {
-          return true;
-        }
-        if (System.nanoTime() >= end) {
-          return false;
-        }
-        watch.poll(LOOK_MILLIS, TimeUnit.MILLISECONDS);
-        while (watch.poll(0, TimeUnit.MILLISECONDS) != null) {
-          // Drain the queue, so that pending changes are printed together.
-        }
+    while (true) {
+      boolean holds = condition.getAsBoolean();
+      report(installation);
+      if (holds || System.nanoTime() >= end) {
+        return holds;
       }
+      Thread.sleep(LOOK);
     }
   }
 
-  private void report() {
+  private void report(Installation installation) {
     for (ObjectNode pod : installation.operatorPods()) {
       reportPod("operator", pod);
     }
     for (ObjectNode cluster : installation.clusters()) {
       for (ObjectNode pod : installation.members(cluster)) {
-        reportPod(Json.text(pod, "metadata", "name"), pod);
+        reportPod(Json.name(pod), pod);
       }
       if (installation.settled(cluster)) {
         once(
-            Json.text(cluster, "metadata", "name")
+            Json.name(cluster)
                 + " is available with "
                 + Json.text(cluster, "spec", "replicas")
                 + " members");
@@ -76,7 +63,7 @@ public final class StartupProgress {
   }
 
   private void reportPod(String name, ObjectNode pod) {
-    String uid = Json.text(pod, "metadata", "uid");
+    String uid = Json.uid(pod);
     if (Json.condition(pod, "Ready")) {
       once(name + " is ready", uid);
     }

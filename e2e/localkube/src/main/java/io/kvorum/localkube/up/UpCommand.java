@@ -1,5 +1,6 @@
 package io.kvorum.localkube.up;
 
+import io.kvorum.localkube.programs.KubernetesPrograms;
 import io.kvorum.localkube.cluster.FolderLock;
 import io.kvorum.localkube.cluster.LocalKube;
 import io.kvorum.localkube.cluster.StateDir;
@@ -7,9 +8,7 @@ import io.kvorum.localkube.cluster.StateOption;
 import io.kvorum.localkube.json.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.net.BindException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,15 +35,7 @@ import picocli.CommandLine.Spec;
     sortOptions = false)
 public final class UpCommand implements Callable<Integer> {
 
-  private static final int DEFAULT_PORT = 16_443;
-
   @Mixin private StateOption state = new StateOption();
-
-  @Option(
-      names = "--port",
-      defaultValue = "" + DEFAULT_PORT,
-      description = "API server port on 127.0.0.1; 0 picks a free one (default: ${DEFAULT-VALUE}).")
-  private int port = DEFAULT_PORT;
 
   @Option(
       names = "--detach",
@@ -54,11 +45,14 @@ public final class UpCommand implements Callable<Integer> {
   @Option(names = "--no-sample", description = "Install the operator, but not the sample cluster.")
   private boolean noSample;
 
+  @Option(names = "--no-operator", description = "Install nothing: start an empty Kubernetes.")
+  private boolean noOperator;
+
   @Option(
       names = "--nodes",
-      defaultValue = "5",
+      defaultValue = "" + LocalKube.DEFAULT_NODES,
       description = "Number of Kubernetes nodes (default: ${DEFAULT-VALUE}).")
-  private int nodes = 5;
+  private int nodes = LocalKube.DEFAULT_NODES;
 
   @Option(
       names = "--wait",
@@ -73,10 +67,6 @@ public final class UpCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     PrintWriter err = spec.commandLine().getErr();
-    if (port < 0 || port > 65_535) {
-      err.println("kvorum: --port " + port + ": must be between 0 and 65535");
-      return 2;
-    }
     if (nodes < 1 || nodes > 100) {
       err.println("kvorum: --nodes " + nodes + ": must be between 1 and 100");
       return 2;
@@ -86,9 +76,10 @@ public final class UpCommand implements Callable<Integer> {
     if (holder.isPresent()) {
       return taken(folder, holder.getAsLong());
     }
+    KubernetesPrograms programs = KubernetesPrograms.find(err::println);
     return detach
         ? Detached.start(folder, arguments(folder), Duration.ofSeconds(waitSeconds), out(), err)
-        : run(folder);
+        : run(folder, programs);
   }
 
   private PrintWriter out() {
@@ -111,33 +102,31 @@ public final class UpCommand implements Callable<Integer> {
     var arguments = new ArrayList<String>();
     arguments.add("up");
     arguments.add("--state-dir=" + folder.root());
-    arguments.add("--port=" + port);
     arguments.add("--nodes=" + nodes);
     arguments.add("--wait=" + waitSeconds);
     if (noSample) {
       arguments.add("--no-sample");
     }
+    if (noOperator) {
+      arguments.add("--no-operator");
+    }
     return arguments;
   }
 
-  private int run(StateDir folder) throws IOException, InterruptedException {
-    Path root = StateOption.root();
+  private int run(StateDir folder, KubernetesPrograms programs)
+      throws IOException, InterruptedException {
+    var progress = new StartupProgress(out());
+    progress.say("starting Kubernetes, with a Kvorum member as its store");
     LocalKube kubernetes;
     try {
-      kubernetes =
-          new LocalKube(new LocalKube.Options(folder.root(), port, root.resolve("kvorum"), nodes));
+      kubernetes = new LocalKube(folder.root(), programs, nodes);
     } catch (FolderLock.AlreadyLocked e) {
       return taken(folder, e.pid());
-    } catch (BindException e) {
-      spec.commandLine()
-          .getErr()
-          .println("kvorum: port " + port + " is in use; use --port 0 to pick a free one");
-      return 1;
     }
     var stopped = new CountDownLatch(1);
     Runtime.getRuntime()
         .addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(kubernetes, stopped)));
-    serve(kubernetes, root);
+    serve(kubernetes, progress);
     stopped.await();
     return 0;
   }
@@ -149,30 +138,36 @@ public final class UpCommand implements Callable<Integer> {
     stopped.countDown();
   }
 
-  private void serve(LocalKube kubernetes, Path root) throws IOException, InterruptedException {
-    var installation = new Installation(kubernetes, root);
-    var progress = new StartupProgress(kubernetes, installation, out());
+  private void serve(LocalKube kubernetes, StartupProgress progress)
+      throws IOException, InterruptedException {
+    var installation = new Installation(kubernetes);
     progress.say("the API server is listening on " + kubernetes.url());
-    installation.operator();
-    progress.say("installed the operator and its CRDs");
-    if (!noSample) {
-      installation.sampleOnce();
-    }
-    boolean ready =
-        progress.await(
-            Duration.ofSeconds(waitSeconds),
-            () ->
-                installation.operatorPods().stream().anyMatch(pod -> Json.condition(pod, "Ready"))
-                    && installation.clusters().stream().allMatch(installation::settled));
+    boolean ready = noOperator || install(installation, progress);
     if (!ready) {
       progress.say(
           "not ready after "
               + waitSeconds
               + " s, still trying; see 'kubectl describe kvc' and 'kubectl get events'");
     }
-    out().println(NextSteps.text(installation, kubernetes.kubeconfig(), "./kvorum"));
+    out().println(NextSteps.text(installation, kubernetes.shellLine()));
     out().println(Detached.isChild() ? "" : "Press Ctrl-C to stop. The data is kept.");
     out().flush();
     Files.writeString(kubernetes.folder().server("ready"), ready ? "yes" : "no");
+  }
+
+  /// Returns whether the operator and all clusters became ready in time.
+  private boolean install(Installation installation, StartupProgress progress)
+      throws IOException, InterruptedException {
+    installation.operator();
+    progress.say("installed the operator and its CRDs");
+    if (!noSample) {
+      installation.sampleOnce();
+    }
+    return progress.await(
+        installation,
+        Duration.ofSeconds(waitSeconds),
+        () ->
+            installation.operatorPods().stream().anyMatch(pod -> Json.condition(pod, "Ready"))
+                && installation.clusters().stream().allMatch(installation::settled));
   }
 }
