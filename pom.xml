@@ -54,7 +54,6 @@
     <fabric8.version>7.5.2</fabric8.version>
     <grpc.version>1.85.1</grpc.version>
     <gson.version>2.14.0</gson.version>
-    <helm-java.version>0.0.21</helm-java.version>
     <jackson.version>2.20.0</jackson.version>
     <javaoperatorsdk.version>5.2.3</javaoperatorsdk.version>
     <jetcd.version>0.8.6</jetcd.version>

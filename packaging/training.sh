@@ -147,51 +147,19 @@ load() {
     --key-space-size "${keys:-10000}" --val-size 256 --endpoints "https://$net.$member:2379" --insecure-skip-tls-verify "$@")
 }
 
-# Creates the caches of the operator, localkube and the kubectl plugin in the folder $1, by running `up`. Call it after `train`.
-# A program that the folder lacks comes from the current build and gets no cache.
+# Creates the cache of the operator or of the kubectl plugin, whichever the folder $1 has. Only images and releases get one.
+# The run finds no API server, so it needs no Kubernetes. It still loads the client, TLS, JSON and the command line.
 train_kubernetes() {
-  local programs=$1 folder pid= name
+  local programs=$1 folder name=operator words=(--health-address=127.0.0.1:0)
+  [ -e "$programs/operator.classpath" ] || name=kubectl words=(status)
   folder=$(mktemp -d)
-  trap 'kill -KILL $pid 2>/dev/null || :; rm -rf "$folder"' EXIT
-  trap 'exit 130' INT
-  printf 'kvorum: creating the start-up caches of the Kubernetes programs\n' >&2
-  # A temporary project root, with a launcher that localkube uses to start its Pods.
-  ln -s "$root/manifests" "$folder"
-  printf '%s\n' "#!$BASH" "root=${folder@Q}" "$(declare -p programs dist JAVA_HOME main_class {node,operator,localkube,kubectl}_flags)" \
-    "$(declare -f java_arguments run learner)" 'learner "$@"' >"$folder/kvorum"
-  chmod +x "$folder/kvorum"
-  setpriv --pdeathsig KILL "$folder/kvorum" localkube up --port 0 --wait 900 --state-dir "$folder/state" \
-    </dev/null >"$folder/log" 2>&1 9>&- &
-  pid=$!
-  await 900 formed_or_ended || :
-  [ ! -e "$programs/kubectl.classpath" ] \
-    || "$folder/kvorum" kubectl status --kubeconfig "$folder/state/kubeconfig" </dev/null >>"$folder/log" 2>&1 9>&- || :
-  kill -TERM $pid 2>/dev/null || :
-  wait $pid || :
-  for name in operator localkube kubectl; do
-    [ -e "$programs/$name.classpath" ] || continue
-    {
-      grep -qsx yes "$folder/state/server/ready" && (cd "$folder" && ./kvorum $name --create) >>"$folder/log" 2>&1 \
-        && mv "$folder/$name.aot" "$programs" \
-        || printf 'kvorum: cannot create the start-up cache of %s: %s\n' $name \
-          "$(grep -Ev '^$|AOTConfiguration recorded|Stopping all' "$folder/log" | tail -n 1)" >&2
-    } &
-  done
-  wait
+  printf 'kvorum: creating the start-up cache of %s\n' $name >&2
+  printf '%s\n' 'clusters: [{name: none, cluster: {server: "https://127.0.0.1:1"}}]' \
+    'contexts: [{name: none, context: {cluster: none}}]' 'current-context: none' >"$folder/kubeconfig"
+  rm -f "$programs/$name.aot"
+  (KUBECONFIG=$folder/kubeconfig run "$programs" $name -XX:AOTCacheOutput="$folder/$name.aot" -- "${words[@]}") \
+    </dev/null >"$folder/log" 2>&1 9>&- || :
+  mv "$folder/$name.aot" "$programs" 2>/dev/null \
+    || printf 'kvorum: cannot create the start-up cache of %s: %s\n' $name "$(tail -n 1 "$folder/log")" >&2
   rm -rf "$folder"
-  trap - EXIT INT
-}
-
-formed_or_ended() {
-  [ -s "$folder/state/server/ready" ] || ! kill -0 $pid 2>/dev/null
-}
-
-# Execs the program $1 and records a training run. With --create it builds the cache from that recording. This is a separate
-# step, because a terminating Pod has only 30 seconds.
-learner() {
-  local from=$programs mode=(-XX:AOTMode=record -XX:AOTConfiguration="$root/$1.notes")
-  [ "$2" != --create ] || mode=(-XX:AOTMode=create "${mode[1]}" -XX:AOTCache="$root/$1.aot")
-  [ "$1" != node ] || mode=()
-  [ -e "$from/$1.classpath" ] || from=$dist/current mode=()
-  run "$from" "$1" "${mode[@]}" -- "${@:2}"
 }

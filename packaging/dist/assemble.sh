@@ -23,6 +23,5 @@ if diff -rq -x '*.aot' -x stamp -x exercised "$generation" "$dist/current" >/dev
   exit
 fi
 train "$generation" rehearse
-train_kubernetes "$generation"
 touch -d "$1" "$generation/stamp"
 task publish "$generation"

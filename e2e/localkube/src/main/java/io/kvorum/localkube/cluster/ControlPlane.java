@@ -74,7 +74,8 @@ final class ControlPlane implements AutoCloseable {
   void start(KubernetesPrograms programs, Path launcher, ApiClient client)
       throws IOException, InterruptedException {
     Files.writeString(folder.server("audit.yaml"), AUDIT_POLICY);
-    run("store", store(launcher), Map.of("KVORUM_BUILD", "skip"));
+    // This store is never busy for long enough to repay the optimizing compiler.
+    run("store", store(launcher), Processes.launcherEnvironment("-XX:TieredStopAtLevel=1"));
     runKubernetes(programs, "kube-apiserver", apiServer());
     awaitReady(client);
     runKubernetes(programs, "kube-controller-manager", component(controllerManager()));

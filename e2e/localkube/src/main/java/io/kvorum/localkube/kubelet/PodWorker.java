@@ -34,6 +34,8 @@ final class PodWorker {
   /// Where a container gets its service account's token. A process gets a kubeconfig instead.
   private static final String TOKEN_MOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 
+  private static final String SHORT_DNS_CACHE = "-Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=0";
+
   /// What all workers share.
   record Site(
       KubeletApi cluster,
@@ -332,13 +334,8 @@ final class PodWorker {
     }
     boolean mounted = image.namedHosts() == ImageCatalogue.NamedHosts.MOUNT;
     if (!mounted) {
-      line.environment().put("KVORUM_BUILD", "skip");
-      line.environment()
-          .put(
-              "KVORUM_JAVA_OPTS",
-              "-Djdk.net.hosts.file="
-                  + site.hosts().path()
-                  + " -Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=0");
+      String hosts = "-Djdk.net.hosts.file=" + site.hosts().path();
+      line.environment().putAll(Processes.launcherEnvironment(hosts + " " + SHORT_DNS_CACHE));
     }
     return new Processes.Start(
         uid + "-" + run.name(),

@@ -63,6 +63,12 @@ public final class Processes implements AutoCloseable {
       Path folder,
       Path log) {}
 
+  /// The variables for a program that `./kvorum` runs. It gets these JVM flags, and the user's.
+  public static Map<String, String> launcherEnvironment(String flags) {
+    String ofUser = System.getenv().getOrDefault("KVORUM_JAVA_OPTS", "");
+    return Map.of("KVORUM_BUILD", "skip", "KVORUM_JAVA_OPTS", flags + " " + ofUser);
+  }
+
   /// Starts a program that is not a container, in the folder of its log.
   public Process start(String name, List<String> command, Map<String, String> environment, Path log)
       throws IOException {

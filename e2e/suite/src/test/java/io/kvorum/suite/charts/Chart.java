@@ -1,9 +1,11 @@
 package io.kvorum.suite.charts;
 
+import io.kvorum.testkit.Program;
+import java.time.Duration;
+import java.nio.charset.StandardCharsets;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.MappingIterator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
-import com.marcnuri.helm.Helm;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -11,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// One of the project's Helm charts, with the release name and namespace that tests use.
@@ -19,8 +20,7 @@ public enum Chart {
   OPERATOR("kvorum", "kvorum", "kvorum-system"),
   CLUSTER("kvorum-cluster", "demo", "default");
 
-  /// The lock of all tests that call Helm: the library is one Go program with one output.
-  public static final String HELM = "helm";
+  private static final Duration BOUND = Duration.ofMinutes(6);
 
   private final String chart;
   private final String release;
@@ -45,45 +45,33 @@ public enum Chart {
   }
 
   /// `helm template` with these values, in YAML.
-  public String render(String values) throws IOException {
-    return withFile(
-        values,
-        file ->
-            new Helm(folder())
-                .template()
-                .withName(release)
-                .withNamespace(namespace)
-                .withValuesFile(file)
-                .call());
+  public String render(String values) {
+    return run(helm("template", folder().toString(), "--values=-"), values);
   }
 
   /// `helm upgrade --install`; returns what it prints, with the notes.
-  public String install(Path kubeconfig, String values) throws IOException {
-    return withFile(
-        values,
-        file ->
-            new Helm(folder())
-                .upgrade()
-                .install()
-                .withName(release)
-                .withNamespace(namespace)
-                .withKubeConfig(kubeconfig)
-                .withValuesFile(file)
-                .call()
-                .getOutput());
+  public String install(Path kubeconfig, String values, String... flags) {
+    return run(
+        helm("upgrade", folder().toString(), "--install", "--create-namespace", "--values=-")
+            .with("--kubeconfig=" + kubeconfig)
+            .with(flags),
+        values);
   }
 
   public void uninstall(Path kubeconfig) {
-    Helm.uninstall(release).withNamespace(namespace).withKubeConfig(kubeconfig).call();
+    run(helm("uninstall", "--kubeconfig=" + kubeconfig), "");
   }
 
-  private static String withFile(String values, Function<Path, String> helm) throws IOException {
-    Path file = Files.writeString(Files.createTempFile("values", ".yaml"), values);
-    try {
-      return helm.apply(file);
-    } finally {
-      Files.delete(file);
+  private Program.Launch helm(String command, String... arguments) {
+    return KubernetesTools.helm(command, release, "--namespace=" + namespace).with(arguments);
+  }
+
+  private static String run(Program.Launch helm, String input) {
+    Program.Result result = helm.run(input.getBytes(StandardCharsets.UTF_8), BOUND);
+    if (result.exitCode() != 0) {
+      throw new AssertionError("helm failed:\n" + result.errors());
     }
+    return result.output();
   }
 
   /// A CRD that takes anything, in place of one that another project installs.

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.marcnuri.helm.Helm;
-import com.marcnuri.helm.LintResult;
 import io.kvorum.testkit.Golden;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
@@ -21,7 +19,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -29,11 +26,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// Tests the rendered charts. `-Dgolden=rewrite` regenerates the expected output next to the
 /// example values, the tables in the charts' READMEs, and `rbac.yaml` and `operator.yaml` in
 /// `manifests`.
-@ResourceLock(Chart.HELM)
 @Tag("kubernetes")
 final class ChartsIT {
 
   private static final Path MANIFESTS = ProjectRoot.find().resolve("manifests");
+  private static final Duration BOUND = Duration.ofMinutes(2);
   private static final String CRD = "CustomResourceDefinition";
   private static final String SOURCE = "# Source: ";
   private static final String VALUES = "## Values\n\n";
@@ -44,8 +41,9 @@ final class ChartsIT {
   @ParameterizedTest
   @EnumSource
   void lint_findsNothing(Chart chart) {
-    LintResult result = new Helm(chart.folder()).lint().strict().call();
-    assertThat(result.isFailed()).as("%s", result.getMessages()).isFalse();
+    Program.Result result =
+        KubernetesTools.helm("lint", "--strict", chart.folder().toString()).run(BOUND);
+    assertThat(result.exitCode()).as(result.output() + result.errors()).isZero();
   }
 
   @ParameterizedTest
@@ -136,7 +134,7 @@ final class ChartsIT {
     }
 
     Program.Result kustomized =
-        Program.command("kubectl", "kustomize", MANIFESTS.toString()).run(Duration.ofMinutes(2));
+        KubernetesTools.kubectl("kustomize", MANIFESTS.toString()).run(BOUND);
     assertThat(kustomized.exitCode()).as(kustomized.errors()).isZero();
     // Helm makes the namespace by a flag, and marks the CRDs as its own.
     var ofChart = new ArrayList<>(Chart.objects(rendered));
@@ -148,7 +146,7 @@ final class ChartsIT {
   }
 
   @Test
-  void namedNamespaces_needNoClusterRole() throws IOException {
+  void namedNamespaces_needNoClusterRole() {
     assertThat(
             Chart.objects(Chart.OPERATOR.render("{watchNamespaces: [a], crds: {enabled: false}}")))
         .isNotEmpty()

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Backups and restores with wrong settings, other sources, and processes that die.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Disruptive
 @Tag("kubernetes")
 final class BackupMishapsIT {
 
@@ -33,13 +34,13 @@ final class BackupMishapsIT {
 
   private final S3Server s3;
   private final BackupTrial trial;
-  private final LocalKubernetes kubernetes;
+  private final Kubernetes kubernetes;
 
-  BackupMishapsIT(@TempDir Path folder) throws IOException {
-    Program.needs("kubectl", "etcd", "etcdctl");
+  BackupMishapsIT(Kubernetes kubernetes, @TempDir Path folder) throws IOException {
+    Program.needs("etcd", "etcdctl");
     this.s3 = new S3Server(folder.resolve("s3"));
-    this.trial = new BackupTrial(folder);
-    this.kubernetes = trial.kubernetes();
+    this.trial = new BackupTrial(kubernetes);
+    this.kubernetes = kubernetes;
   }
 
   @AfterEach
@@ -51,9 +52,7 @@ final class BackupMishapsIT {
 
   @AfterAll
   void stop() {
-    try (s3) {
-      trial.close();
-    }
+    s3.close();
   }
 
   @Test
@@ -143,7 +142,7 @@ final class BackupMishapsIT {
       throws IOException {
     String endpoint = trial.awaitEndpoint(cluster);
     JsonNode secret =
-        kubernetes.get("/api/v1/namespaces/default/secrets/" + cluster + "-client-app");
+        kubernetes.get("/api/v1/namespaces/%s/secrets/%s-client-app".formatted(kubernetes.namespace(), cluster));
     for (String key : List.of("tls.crt", "tls.key")) {
       Files.write(
           folder.resolve(key), Base64.getDecoder().decode(secret.path("data").path(key).asText()));

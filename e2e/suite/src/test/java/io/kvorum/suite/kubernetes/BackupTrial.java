@@ -15,20 +15,16 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// A Kubernetes of its own, with the steps that the tests of backups and recoveries share.
-final class BackupTrial implements AutoCloseable {
+/// The steps that the tests of backups and recoveries share.
+final class BackupTrial {
 
   /// A step may wait for a schedule, and for the back-off after a failure.
   static final Duration BOUND = Duration.ofMinutes(10);
 
-  private final LocalKubernetes kubernetes;
+  private final Kubernetes kubernetes;
 
-  BackupTrial(Path folder) {
-    this.kubernetes = new LocalKubernetes(folder.resolve("state"), false);
-  }
-
-  LocalKubernetes kubernetes() {
-    return kubernetes;
+  BackupTrial(Kubernetes kubernetes) {
+    this.kubernetes = kubernetes;
   }
 
   /// Applies a cluster of one member, whose volume goes with it.
@@ -140,7 +136,8 @@ final class BackupTrial implements AutoCloseable {
         () -> {
           // The Job that cleans up after a schedule has no owner, and may be created late.
           kubernetes.kubectl("delete", "jobs,pvc", "--all", "--wait=false");
-          return kubernetes.kubectl("get", "kvm,kvb,jobs,pods,pvc,pv", "-o", "name").isBlank();
+          return kubernetes.kubectl("get", "kvm,kvb,jobs,pods,pvc", "-o", "name").isBlank()
+              && !kubernetes.get("/api/v1/persistentvolumes").findValuesAsText("namespace").contains(kubernetes.namespace());
         });
   }
 
@@ -158,10 +155,5 @@ final class BackupTrial implements AutoCloseable {
           .sorted()
           .toList();
     }
-  }
-
-  @Override
-  public void close() {
-    kubernetes.close();
   }
 }

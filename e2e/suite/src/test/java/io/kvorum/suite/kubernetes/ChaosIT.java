@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.testkit.Effort;
 import io.kvorum.testkit.Program;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;
@@ -17,13 +16,13 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Applies random, concurrent faults and edits, and reverts each after a while. The cluster
 /// recovers, loses no data, and its status matches what a client sees. A soak run takes an hour.
 @Order(3) // It takes minutes: no run shall end with it alone.
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 @AnyKubernetes
+@Disruptive
 @Tag("soak")
 final class ChaosIT {
   private static final boolean SOAKS = Effort.wanted() == Effort.SOAK;
@@ -51,7 +50,7 @@ final class ChaosIT {
     KILL_OPERATOR,
     EDIT_SERVICE,
     /// No packet reaches the member's address, while it can dial the others. It changes the
-    /// machine's routes, so only a soak as root on the embedded Kubernetes does it.
+    /// machine's routes, so only a soak as root on the local Kubernetes does it.
     PARTITION
   }
 
@@ -74,13 +73,12 @@ final class ChaosIT {
   }
 
   @Test
-  void cluster_underFaultsAndEdits_losesNothing_andTellsTheTruth(@TempDir Path folder)
+  void cluster_underFaultsAndEdits_losesNothing_andTellsTheTruth(Kubernetes kubernetes)
       throws Exception {
     long seed = Long.getLong("seed", SOAKS ? new SplittableRandom().nextLong() : 1);
     var random = new SplittableRandom(seed);
     List<Edit> edits = List.copyOf(EnumSet.complementOf(EnumSet.of(Edit.UNDO)));
-    try (var kubernetes = Kubernetes.open(folder.resolve("state"));
-        var cluster = new TrialCluster(kubernetes, "chaos", 3, MANIFEST);
+    try (var cluster = new TrialCluster(kubernetes, "chaos", 3, MANIFEST);
         var witness = cluster.witness()) {
       List<Fault> faults =
           Stream.of(Fault.values()).filter(each -> offers(kubernetes, each)).toList();

@@ -1,5 +1,6 @@
 package io.kvorum.suite.kubernetes;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.charts.Chart;
@@ -13,10 +14,8 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /// Installing, upgrading and uninstalling, by kustomize and by Helm.
-@ResourceLock(Chart.HELM)
 @Tag("kubernetes")
 final class InstallationIT {
 
@@ -31,23 +30,67 @@ final class InstallationIT {
   private static final String PLAINTEXT = "spec: {replicas: 1, tls: {peer: {source: None}}}";
 
   @Test
-  void manifestsAndExamples_areTaken_andUnchangedTheSecondTime(@TempDir Path folder)
+  void helm_keepsTheDataThroughAnUninstall_andKustomizeAndTheExamplesAreTaken(@TempDir Path folder)
       throws IOException {
-    try (var kubernetes = new LocalKubernetes(folder.resolve("state"), false)) {
-      kubernetes.kubectl("apply", "-k", MANIFESTS);
-      assertUnchanged(kubernetes.kubectl("apply", "-k", MANIFESTS));
+    try (var kubernetes = LocalKubernetes.start(folder.resolve("state"), "--no-operator")) {
+      assertCannotStart(
+          kubernetes.kubeconfig(), "these CRDs are not installed: storeclusters.kvorum.io, ");
+      installWithTheLeastRights(kubernetes);
+      reinstall(kubernetes);
+      applyTwice(kubernetes);
+    }
+  }
 
-      // No Pod shall start: this is about what Kubernetes says to the objects.
-      kubernetes.kubectl("cordon", "--selector=kubernetes.io/hostname");
-      kubernetes.kubectl("delete", "deployment/kvorum-operator", SYSTEM);
-      kubernetes.apply(Chart.openDefinition("monitoring.coreos.com", "PodMonitor"));
-      kubernetes.apply(Chart.openDefinition("monitoring.coreos.com", "PrometheusRule"));
-      for (Chart chart : Chart.values()) {
-        for (Path values : chart.examples()) {
-          String rendered = chart.render(Files.readString(values));
-          kubernetes.apply(rendered);
-          assertUnchanged(kubernetes.tryKubectl(rendered, "apply", "-f", "-").output());
-        }
+  private static void installWithTheLeastRights(LocalKubernetes kubernetes) throws IOException {
+    Path kubeconfig = kubernetes.kubeconfig();
+    assertThat(Chart.OPERATOR.install(kubeconfig, LEAST, "--wait"))
+        .contains("no permission to read Nodes");
+    Chart.CLUSTER.install(kubeconfig, "spec: {replicas: 1}");
+    kubernetes.awaitCondition("demo", "Stalled", "grant the operator this permission");
+    Chart.CLUSTER.install(kubeconfig, PLAINTEXT, "--wait");
+    try (StoreClient client = whenReady(kubernetes)) {
+      client.put("kept", "yes");
+    }
+    assertThat(Kubernetes.condition(kubernetes.storeCluster("demo"), "SurvivesZoneLoss").toString())
+        .contains("the operator has no permission to read Nodes");
+    assertCannotStart(
+        ofOperator(kubernetes), "the operator's service account cannot list storeclusters, ");
+    forbidItsImage(kubernetes, kubeconfig);
+  }
+
+  private static void reinstall(LocalKubernetes kubernetes) {
+    Path kubeconfig = kubernetes.kubeconfig();
+    Chart.CLUSTER.uninstall(kubeconfig);
+    Chart.OPERATOR.uninstall(kubeconfig);
+    Kubernetes.await("the member ends", BOUND, () -> kubernetes.pod("demo-1").isMissingNode());
+    Chart.OPERATOR.install(kubeconfig, LEAST);
+    Chart.CLUSTER.install(kubeconfig, PLAINTEXT);
+    try (StoreClient client = whenReady(kubernetes)) {
+      assertThat(client.get("kept", false).getKvsCount()).isOne();
+    }
+    Chart.CLUSTER.uninstall(kubeconfig);
+    Chart.OPERATOR.uninstall(kubeconfig);
+  }
+
+  /// No Pod starts: this is about what Kubernetes says to the objects.
+  private static void applyTwice(LocalKubernetes kubernetes) throws IOException {
+    kubernetes.kubectl("cordon", "--selector=kubernetes.io/hostname");
+    kubernetes.kubectl("apply", "-k", MANIFESTS);
+    assertUnchanged(kubernetes.kubectl("apply", "-k", MANIFESTS));
+    kubernetes.kubectl("delete", "deployment/kvorum-operator", SYSTEM);
+    kubernetes.apply(Chart.openDefinition("monitoring.coreos.com", "PodMonitor"));
+    kubernetes.apply(Chart.openDefinition("monitoring.coreos.com", "PrometheusRule"));
+    kubernetes.kubectl("wait", "--for=condition=Established", "crd", "--all");
+    for (Chart chart : Chart.values()) {
+      for (Path values : chart.examples()) {
+        String rendered = chart.render(Files.readString(values));
+        Chart.objects(rendered).stream()
+            .map(object -> object.at("/metadata/namespace").asText("default"))
+            .distinct()
+            .filter(name -> kubernetes.get("/api/v1/namespaces/" + name).isMissingNode())
+            .forEach(name -> kubernetes.kubectl("create", "namespace", name));
+        kubernetes.apply(rendered);
+        assertUnchanged(kubernetes.tryKubectl(rendered, "apply", "-f", "-").output());
       }
     }
   }
@@ -56,47 +99,8 @@ final class InstallationIT {
     assertThat(applied.lines()).isNotEmpty().allMatch(line -> line.endsWith(" unchanged"));
   }
 
-  @Test
-  void helm_withTheLeastRights_keepsTheDataThroughAnUninstall(@TempDir Path folder)
-      throws IOException {
-    Path kubeconfig = folder.resolve("state/kubeconfig");
-    try (var kubernetes = new LocalKubernetes(folder.resolve("state"), false)) {
-      kubernetes.kubectl("delete", "-k", MANIFESTS, "--ignore-not-found");
-      kubernetes.kubectl("create", "namespace", "kvorum-system");
-      assertCannotStart(kubeconfig, "these CRDs are not installed: storeclusters.kvorum.io, ");
-
-      assertThat(Chart.OPERATOR.install(kubeconfig, LEAST)).contains("no permission to read Nodes");
-      Chart.CLUSTER.install(kubeconfig, "spec: {replicas: 1}");
-      kubernetes.awaitCondition("demo", "Stalled", "grant the operator this permission");
-      Chart.CLUSTER.install(kubeconfig, PLAINTEXT);
-      try (StoreClient client = whenReady(kubernetes)) {
-        client.put("kept", "yes");
-      }
-      assertThat(
-              LocalKubernetes.condition(kubernetes.storeCluster("demo"), "SurvivesZoneLoss")
-                  .toString())
-          .contains("the operator has no permission to read Nodes");
-      assertCannotStart(
-          ofOperator(kubernetes, kubeconfig),
-          "the operator's service account cannot list storeclusters, ");
-
-      forbidItsImage(kubernetes, kubeconfig);
-
-      Chart.CLUSTER.uninstall(kubeconfig);
-      Chart.OPERATOR.uninstall(kubeconfig);
-      LocalKubernetes.await(
-          "the member ends", BOUND, () -> kubernetes.pod("demo-1").isMissingNode());
-      Chart.OPERATOR.install(kubeconfig, LEAST);
-      Chart.CLUSTER.install(kubeconfig, PLAINTEXT);
-      try (StoreClient client = whenReady(kubernetes)) {
-        assertThat(client.get("kept", false).getKvsCount()).isOne();
-      }
-    }
-  }
-
   /// An upgrade brings a limit that the running member does not meet. It runs on, and comes back.
-  private static void forbidItsImage(LocalKubernetes kubernetes, Path kubeconfig)
-      throws IOException {
+  private static void forbidItsImage(LocalKubernetes kubernetes, Path kubeconfig) {
     String before = uid(kubernetes);
     Chart.OPERATOR.install(kubeconfig, LEAST + "limits: {allowedImages: [example.com/*]}");
     kubernetes.awaitCondition("demo", "Stalled", "is not among the operator's --allowed-images");
@@ -120,19 +124,11 @@ final class InstallationIT {
   }
 
   /// A copy of the kubeconfig with a token of the operator's account.
-  private static Path ofOperator(LocalKubernetes kubernetes, Path kubeconfig) throws IOException {
-    String admin =
-        Chart.objects(Files.readString(kubeconfig)).getFirst().findValue("token").asText();
-    // Debian's kubectl has no `create token` yet.
-    String path = "/api/v1/namespaces/kvorum-system/serviceaccounts/kvorum-operator/token";
-    String request =
-        "{\"apiVersion\":\"authentication.k8s.io/v1\",\"kind\":\"TokenRequest\",\"spec\":{}}";
-    String answer =
-        Kubernetes.mustSucceed(kubernetes.launch("create", "--raw", path, "-f", "-"), request);
-    String token = Chart.objects(answer).getFirst().at("/status/token").asText();
-    return Files.writeString(
-        Files.createTempFile(kubeconfig.getParent(), "operator", ".kubeconfig"),
-        Files.readString(kubeconfig).replace(admin, token));
+  private static Path ofOperator(LocalKubernetes kubernetes) throws IOException {
+    String token = kubernetes.kubectl("create", "token", "kvorum-operator", SYSTEM).strip();
+    JsonNode config = Chart.objects(Files.readString(kubernetes.kubeconfig())).getFirst();
+    config.withObject("/users/0/user").removeAll().put("token", token);
+    return Files.writeString(kubernetes.kubeconfig().resolveSibling("operator"), config.toString());
   }
 
   @Test

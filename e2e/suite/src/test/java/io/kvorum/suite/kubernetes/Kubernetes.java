@@ -1,5 +1,6 @@
 package io.kvorum.suite.kubernetes;
 
+import io.kvorum.suite.charts.KubernetesTools;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
@@ -11,7 +12,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A Kubernetes with the operator installed. Tests use it through kubectl, in one namespace.
 ///
-/// It is the embedded Kubernetes or, with `./kvorum test --kubernetes`, the one in the user's
+/// It is the local Kubernetes or, with `./kvorum test --kubernetes`, the one in the user's
 /// kubeconfig. They differ only in how a test reaches a member and injects a fault.
 abstract class Kubernetes implements AutoCloseable {
 
@@ -47,17 +47,6 @@ abstract class Kubernetes implements AutoCloseable {
       return new Container(
           pod.at("/spec/nodeName").asText(), url.substring(url.lastIndexOf('/') + 1));
     }
-  }
-
-  Kubernetes() {
-    Program.needs("kubectl");
-  }
-
-  /// The Kubernetes that this run is for. An embedded one keeps its state in the folder.
-  static Kubernetes open(Path folder) {
-    return Boolean.getBoolean("suite.kubernetes")
-        ? new RealKubernetes()
-        : new LocalKubernetes(folder, false);
   }
 
   /// The namespace of the tests' clusters.
@@ -162,7 +151,7 @@ abstract class Kubernetes implements AutoCloseable {
 
   /// `kubectl kvorum`, to be started. kubectl takes its flags only after the name of a plugin.
   Program.Launch plugin(String... arguments) {
-    return Program.command("kubectl", "kvorum")
+    return KubernetesTools.kubectl("kvorum")
         .with(arguments)
         .with(launch().words().stream().skip(1).toArray(String[]::new))
         .environment(
@@ -357,6 +346,22 @@ abstract class Kubernetes implements AutoCloseable {
     } catch (AssertionError e) {
       throw explain(cluster, e);
     }
+  }
+
+  /// Waits until the cluster has settled and all its Pods are ready. Returns their endpoints.
+  List<String> awaitEndpoints(String cluster, int replicas) {
+    awaitSettled(cluster, replicas, TrialCluster.SETTLES);
+    await(
+        "the Pods of " + cluster + " are ready",
+        TrialCluster.SETTLES,
+        () -> endpoints(cluster).size() == replicas);
+    return endpoints(cluster);
+  }
+
+  /// The `host:port` of a cluster's Service for clients. Only a local Kubernetes routes it to tests.
+  String service(String cluster) {
+    String path = "/api/v1/namespaces/%s/services/%s-client".formatted(namespace(), cluster);
+    return get(path).at("/spec/clusterIP").asText() + ":" + CLIENT_PORT;
   }
 
   /// The failure with what a person would look at, who finds this Kubernetes gone.

@@ -2,17 +2,16 @@ package io.kvorum.suite.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// The main scenario: a cluster is created, used, scaled, damaged and repaired while clients write
 /// through all its members. No acknowledged write is lost, and the history is linearizable.
 @Order(2) // It takes minutes: no run shall end with it alone.
 @AnyKubernetes
+@Disruptive
 @Tag("kubernetes")
 final class LifecycleIT {
 
@@ -30,9 +29,8 @@ final class LifecycleIT {
       """;
 
   @Test
-  void cluster_underLoad_survivesScalingAndLosses(@TempDir Path folder) throws Exception {
-    try (var kubernetes = Kubernetes.open(folder.resolve("state"));
-        var cluster = new TrialCluster(kubernetes, "demo", 1, MANIFEST)) {
+  void cluster_underLoad_survivesScalingAndLosses(Kubernetes kubernetes) throws Exception {
+    try (var cluster = new TrialCluster(kubernetes, "demo", 1, MANIFEST)) {
       cluster.act("scale 1 to 3", 3, () -> cluster.scale(3));
       assertThat(cluster.members()).containsExactly("demo-1", "demo-2", "demo-3");
 

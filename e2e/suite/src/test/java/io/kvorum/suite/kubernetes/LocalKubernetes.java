@@ -1,5 +1,6 @@
 package io.kvorum.suite.kubernetes;
 
+import io.kvorum.suite.charts.KubernetesTools;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Program;
@@ -12,33 +13,80 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// The embedded Kubernetes with the operator, started as a user would, in its own directory.
-/// Closing it removes the directory and stops all its processes.
-final class LocalKubernetes extends Kubernetes {
+/// The local Kubernetes, started as a user would, in its own directory. Closing it removes the
+/// directory and stops all its processes.
+class LocalKubernetes extends Kubernetes {
 
-  private static final Duration START_BOUND = Duration.ofMinutes(4);
+  private static final Duration START_BOUND = Duration.ofMinutes(8);
+  private static final String DEFAULT = "default";
+  private static final int NODES = 5;
+
+  /// No Pod of a test lives long enough to repay the optimizing compiler.
+  private static final String JAVA_OPTIONS =
+      System.getenv().getOrDefault("KVORUM_JAVA_OPTS", "") + " -XX:TieredStopAtLevel=1";
+
   private final Path stateFolder;
+  private final String namespace;
 
-  /// Starts it and waits until its sample cluster, if wanted, is available.
-  LocalKubernetes(Path stateFolder, boolean sample) {
+  private LocalKubernetes(Path stateFolder, String namespace) {
     this.stateFolder = stateFolder;
-    up(sample);
+    this.namespace = namespace;
   }
 
-  /// `up --detach`, which must succeed.
-  void up(boolean sample) {
-    Program.Result result =
-        (sample ? up("--detach") : up("--detach", "--no-sample")).run(START_BOUND);
+  /// Runs `up --detach` with these flags, which returns when all is ready.
+  static LocalKubernetes start(Path stateFolder, String... flags) {
+    KubernetesTools.folder();
+    var kubernetes = new LocalKubernetes(stateFolder, DEFAULT);
+    Program.Result result = kubernetes.up("--detach").with(flags).run(START_BOUND);
     if (result.exitCode() != 0) {
+      kubernetes.down();
       throw new AssertionError("up failed:\n" + result.output() + result.errors());
     }
+    return kubernetes;
+  }
+
+  /// This Kubernetes with a new namespace. Closing that deletes the namespace and repairs the nodes.
+  LocalKubernetes withNamespace(String name) {
+    kubectl("create", "namespace", name);
+    // No Pod is admitted before it.
+    kubectl("wait", "--for=create", "serviceaccount/default", "--namespace=" + name, "--timeout=2m");
+    return new LocalKubernetes(stateFolder, name) {
+      @Override
+      public void close() {
+        kubectl("delete", "namespace", name, "--wait=false");
+        repairNodes();
+        closeProxy();
+      }
+    };
+  }
+
+  void repairNodes() {
+    for (int i = 1; i <= NODES; i++) {
+      JsonNode node = get("/api/v1/nodes/node-" + i);
+      if (!condition(node, "Ready").path("status").asText().equals("True")) {
+        powerOn("node-" + i);
+      }
+      if (node.at("/spec/unschedulable").asBoolean()) {
+        kubectl("uncordon", "node-" + i);
+      }
+    }
+  }
+
+  Path kubeconfig() {
+    return stateFolder.resolve("kubeconfig");
+  }
+
+  /// The API server's log of the requests of Pods.
+  Path auditLog() {
+    return stateFolder.resolve("logs/audit.log");
   }
 
   /// `up` on this folder, to be started.
   Program.Launch up(String... flags) {
-    // The next start has another port and another token.
     closeProxy();
-    return Program.kvorum("up", "--port", "0", "--state-dir", stateFolder.toString()).with(flags);
+    return Program.kvorum("up", "--state-dir", stateFolder.toString())
+        .with(flags)
+        .environment("KVORUM_JAVA_OPTS", JAVA_OPTIONS);
   }
 
   /// `down` on this folder.
@@ -50,12 +98,16 @@ final class LocalKubernetes extends Kubernetes {
 
   @Override
   String namespace() {
-    return "default";
+    return namespace;
   }
 
   @Override
   Program.Launch launch(String... arguments) {
-    return Program.command("kubectl", "--kubeconfig", stateFolder.resolve("kubeconfig").toString())
+    Program.Launch kubectl =
+        KubernetesTools.kubectl("--kubeconfig=" + kubeconfig())
+            .environment("KUBECACHEDIR", stateFolder.resolve("server/cache").toString());
+    // With the flag, kubectl refuses manifests that name other namespaces.
+    return (namespace.equals(DEFAULT) ? kubectl : kubectl.with("--namespace=" + namespace))
         .with(arguments);
   }
 
@@ -106,7 +158,7 @@ final class LocalKubernetes extends Kubernetes {
   /// `localkube fault` on this folder, which must succeed.
   private void fault(String kind, String object) {
     mustSucceed(
-        Program.kvorum("localkube", "fault", "--state-dir", stateFolder.toString(), kind, object));
+        Program.kvorum("localkube", "fault", "--state-dir", stateFolder.toString()).with("--namespace", namespace, kind, object));
   }
 
   /// The process that runs it.

@@ -6,17 +6,15 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.node.proto.mvcc.KeyValue;
 import io.kvorum.suite.members.StoreContents;
 import io.kvorum.testkit.Program;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Two of three members are lost, first for a while and then for good. The test does what the
 /// conditions and `kubectl kvorum recover` tell a user to do.
+@Disruptive
 @Tag("kubernetes")
 final class LostQuorumIT {
 
@@ -26,14 +24,9 @@ final class LostQuorumIT {
   private final BackupTrial trial;
   private final LocalKubernetes kubernetes;
 
-  LostQuorumIT(@TempDir Path folder) {
-    this.trial = new BackupTrial(folder);
-    this.kubernetes = trial.kubernetes();
-  }
-
-  @AfterEach
-  void stop() {
-    trial.close();
+  LostQuorumIT(LocalKubernetes kubernetes) {
+    this.trial = new BackupTrial(kubernetes);
+    this.kubernetes = kubernetes;
   }
 
   @Test
@@ -172,7 +165,7 @@ final class LostQuorumIT {
   }
 
   private JsonNode claim(String name) {
-    return kubernetes.get("/api/v1/namespaces/default/persistentvolumeclaims/" + name);
+    return kubernetes.get("/api/v1/namespaces/%s/persistentvolumeclaims/%s".formatted(kubernetes.namespace(), name));
   }
 
   private String plugin(String... arguments) {

@@ -19,15 +19,12 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Accidental changes with kubectl. The data survives, the status says what is wrong, and reverting
 /// the change restores the cluster.
 @Order(1) // It takes minutes: no run shall end with it alone.
-@ResourceLock(SharedKubernetes.NODES)
 @ExtendWith(SharedKubernetes.class)
 @AnyKubernetes
 @Tag("kubernetes")
@@ -60,10 +57,7 @@ final class MistakesIT {
   /// A cluster with a key in it.
   private static void form(String name, int replicas, String storage) {
     apply(name, replicas, storage);
-    kubernetes.awaitSettled(name, replicas, BOUND);
-    Kubernetes.await(
-        name + " is ready", BOUND, () -> kubernetes.endpoints(name).size() == replicas);
-    try (var client = new StoreClient(kubernetes.endpoints(name).getFirst(), BOUND)) {
+    try (var client = new StoreClient(kubernetes.awaitEndpoints(name, replicas).getFirst(), BOUND)) {
       client.put("kept", name);
     }
   }
@@ -87,9 +81,7 @@ final class MistakesIT {
   // ---- what must be so
 
   private static void assertHoldsItsData(String name, int replicas) {
-    kubernetes.awaitSettled(name, replicas, BOUND);
-    Kubernetes.await(name + " serves", BOUND, () -> kubernetes.endpoints(name).size() == replicas);
-    try (var client = new StoreClient(kubernetes.endpoints(name).getFirst(), BOUND)) {
+    try (var client = new StoreClient(kubernetes.awaitEndpoints(name, replicas).getFirst(), BOUND)) {
       assertThat(client.get("kept", false).getKvsList())
           .extracting(row -> row.getValue().toStringUtf8())
           .containsExactly(name);
@@ -254,6 +246,8 @@ final class MistakesIT {
         BOUND,
         () -> kubernetes.kubectl("get", "pods", "-o", "name").lines().count() == 1);
     kubernetes.kubectl("create", "quota", "small", "--hard=pods=1");
+    // A quota holds once Kubernetes has counted what is in use.
+    kubernetes.kubectl("wait", "quota/small", "--for=jsonpath={.status.used.pods}=1", "--timeout=2m");
 
     kubernetes.patch("capped", "{\"replicas\":3}");
     awaitCondition("capped", "Stalled", "exceeded quota: small");
@@ -424,19 +418,6 @@ final class MistakesIT {
           () -> !kubernetes.members("wiped").contains(member));
       assertHoldsItsData("wiped", 3);
     }
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2})
-  void nodeOfAMemberThatCannotBeSpared_isDrained(int replicas) {
-    String name = "drained" + replicas;
-    form(name, replicas, "");
-    assertThat(kubernetes.kubectl("get", "kvc", name)).containsPattern(name + " +\\w+ +0 ");
-    String node = kubernetes.pod(name + "-1").at("/spec/nodeName").asText();
-    kubernetes.kubectl(
-        "drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=50s");
-    kubernetes.kubectl("uncordon", node);
-    assertHoldsItsData(name, replicas);
   }
 
   @Test

@@ -19,19 +19,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceAccessMode;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /// A real Prometheus scrapes the operator and a cluster under load, and answers every query of the
 /// dashboards. The test prints the answers.
-@ResourceLock(value = SharedKubernetes.NODES, mode = ResourceAccessMode.READ)
 @ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
 final class MonitoringIT {
 
   private static final int METRICS_PORT = 2381;
   private static final String NAME = "monitored";
-  private static final String OURS = "{namespace='default', name='monitored'}";
+  private static final String NAMESPACE = "monitoring";
+  private static final String OURS = "{namespace='monitoring', name='monitored'}";
   private static final String MANIFEST =
       """
       apiVersion: kvorum.io/v1alpha1
@@ -93,7 +91,7 @@ final class MonitoringIT {
     assertThat(queries).isNotEmpty();
     System.out.println("dashboard | panel | query | answer (of a graph: its highest values)");
     for (Query query : queries) {
-      String expression = query.about("default", NAME);
+      String expression = query.about(NAMESPACE, NAME);
       await(
           "an answer to " + query,
           () -> {
@@ -141,7 +139,7 @@ final class MonitoringIT {
         .map(pod ->
             new Prometheus.Target(
                 List.of(address(kubernetes.pod(pod), METRICS_PORT)),
-                Map.of("namespace", "default", "name", NAME, "pod", pod)))
+                Map.of("namespace", NAMESPACE, "name", NAME, "pod", pod)))
         .toList();
   }
 

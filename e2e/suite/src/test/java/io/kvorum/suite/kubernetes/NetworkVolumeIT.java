@@ -2,13 +2,12 @@ package io.kvorum.suite.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Volumes that follow their Pods to any node, as a cloud's disks do.
+@Disruptive
 @Tag("kubernetes")
 final class NetworkVolumeIT {
 
@@ -27,9 +26,8 @@ final class NetworkVolumeIT {
       """;
 
   @Test
-  void member_whoseNodeIsDeleted_movesWithItsData(@TempDir Path folder) throws Exception {
-    try (var kubernetes = new LocalKubernetes(folder.resolve("state"), false);
-        var cluster = new TrialCluster(kubernetes, "cloud", 3, MANIFEST)) {
+  void member_whoseNodeIsDeleted_movesWithItsData(Kubernetes kubernetes) throws Exception {
+    try (var cluster = new TrialCluster(kubernetes, "cloud", 3, MANIFEST)) {
       String member =
           cluster.members().stream()
               .filter(

@@ -1,5 +1,6 @@
 package io.kvorum.suite.kubernetes;
 
+import io.kvorum.suite.charts.KubernetesTools;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -101,7 +102,7 @@ final class RealKubernetes extends Kubernetes {
 
   private static void applyAnywhere(String manifests) {
     mustSucceed(
-        Program.command("kubectl", "apply", "--server-side", "--force-conflicts", "-f", "-"),
+        KubernetesTools.kubectl("apply", "--server-side", "--force-conflicts", "-f", "-"),
         manifests);
   }
 
@@ -113,7 +114,7 @@ final class RealKubernetes extends Kubernetes {
   @Override
   Program.Launch launch(String... arguments) {
     // Of two namespaces kubectl takes the last.
-    return Program.command("kubectl", "--namespace", namespace).with(arguments);
+    return KubernetesTools.kubectl("--namespace", namespace).with(arguments);
   }
 
   /// `kubectl port-forward` would end with the first connection that breaks.

@@ -1,5 +1,11 @@
 package io.kvorum.suite.kubernetes;
 
+import java.io.RandomAccessFile;
+import java.net.HttpURLConnection;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -7,48 +13,61 @@ import io.kvorum.suite.charts.Chart;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// `manifests/rbac.yaml` grants exactly the permissions that the operator uses.
 ///
-/// The test makes the operator use each permission, and the embedded Kubernetes logs its requests.
+/// The test makes the operator use each permission, and the API server logs its requests.
 /// A new permission needs a new scenario here.
+@Disruptive
 @Tag("kubernetes")
 final class RightsIT {
 
   private static final Duration BOUND = TrialCluster.SETTLES;
   private static final String SYSTEM = "--namespace=kvorum-system";
-  private static final String ACCOUNT = "system:serviceaccount:kvorum-system:kvorum-operator ";
+  private static final String ACCOUNT = "system:serviceaccount:kvorum-system:kvorum-operator";
+  private static final ObjectMapper JSON = new ObjectMapper();
 
-  /// Everybody may ask what they may do.
-  private static final String REVIEWS = "create authorization.k8s.io:";
+  private final LocalKubernetes kubernetes;
+  private final RandomAccessFile audit;
 
-  @Test
-  void rbacYaml_isWhatTheOperatorAsksFor(@TempDir Path folder) throws IOException {
-    Path state = folder.resolve("state");
-    try (var kubernetes = new LocalKubernetes(state, false)) {
-      // The operator looks for Events only when a Pod has been starting for a while.
-      kubernetes.applyCluster(
-          "stuck",
-          "version: 0.1.0, replicas: 1, podTemplate: {spec: {initContainers:"
-              + " [{name: slow, image: busybox, command: [sleep, 1h]}]}}");
-      askCertManager(kubernetes, state);
-      liveALife(kubernetes, state);
-      awaitAsked(state, "list :events");
-      stopTheOperator(kubernetes);
+  /// Each as `verb group:resource`.
+  private final Set<String> asked = new TreeSet<>();
 
-      assertThat(asked(state)).containsExactlyInAnyOrderElementsOf(granted());
-    }
+  RightsIT(LocalKubernetes kubernetes) throws IOException {
+    this.kubernetes = kubernetes;
+    this.audit = new RandomAccessFile(kubernetes.auditLog().toFile(), "r");
   }
 
-  private static void askCertManager(LocalKubernetes kubernetes, Path state) {
+  @AfterEach
+  void startTheOperator() throws IOException {
+    audit.close();
+    kubernetes.kubectl("scale", "deployment/kvorum-operator", SYSTEM, "--replicas=1");
+    kubernetes.kubectl("rollout", "status", "deployment/kvorum-operator", SYSTEM);
+  }
+
+  @Test
+  void rbacYaml_isWhatTheOperatorAsksFor() throws IOException {
+    // The operator looks for Events only when a Pod has been starting for a while.
+    kubernetes.applyCluster(
+        "stuck",
+        "version: 0.1.0, replicas: 1, podTemplate: {spec: {initContainers:"
+            + " [{name: slow, image: busybox, command: [sleep, 1h]}]}}");
+    askCertManager();
+    liveALife();
+    awaitAsked("list :events");
+    stopTheOperator();
+    awaitAsked("update coordination.k8s.io:leases");
+    assertThat(asked).containsExactlyInAnyOrderElementsOf(granted());
+  }
+
+  private void askCertManager() {
     kubernetes.apply(Chart.openDefinition("cert-manager.io", "Certificate"));
+    kubernetes.kubectl("wait", "--for=condition=Established", "crd/certificates.cert-manager.io");
     String issuer = "{\"peer\": {\"source\": \"CertManager\", \"issuerRef\": {\"name\": \"%s\"}}}";
     kubernetes.applyCluster("issued", "version: 0.1.0, tls: " + issuer.formatted("first"));
     LocalKubernetes.await(
@@ -56,10 +75,10 @@ final class RightsIT {
         BOUND,
         () -> !kubernetes.kubectl("get", "certificates", "-o", "name").isBlank());
     kubernetes.patch("issued", "{\"tls\": %s}".formatted(issuer.formatted("second")));
-    awaitAsked(state, "update cert-manager.io:certificates");
+    awaitAsked("update cert-manager.io:certificates");
   }
 
-  private static void liveALife(LocalKubernetes kubernetes, Path state) {
+  private void liveALife() {
     kubernetes.applyCluster(
         "demo",
         "version: 0.1.0, replicas: 2, storage: {size: 1Gi, retention: {onClusterDelete: Delete}}");
@@ -71,57 +90,83 @@ final class RightsIT {
         metadata: {name: move}
         spec: {clusterRef: {name: demo}, type: MoveLeader, ttlSecondsAfterFinished: 0}
         """);
-    awaitAsked(state, "delete kvorum.io:storeoperations");
+    awaitAsked("delete kvorum.io:storeoperations");
     kubernetes.kubectl("label", "kvm", "demo-1", "kvorum.io/cluster-uid-");
-    awaitAsked(state, "patch kvorum.io:storemembers");
+    awaitAsked("patch kvorum.io:storemembers");
     kubernetes.patch("demo", "{\"replicas\": 1, \"storage\": {\"size\": \"2Gi\"}}");
     kubernetes.awaitSettled("demo", 1, BOUND);
-    awaitAsked(state, "patch :persistentvolumeclaims");
-    awaitAsked(state, "delete :persistentvolumeclaims");
-    awaitAsked(state, "delete kvorum.io:storemembers");
-    backUp(kubernetes, state);
+    awaitAsked("patch :persistentvolumeclaims");
+    awaitAsked("delete :persistentvolumeclaims");
+    awaitAsked("delete kvorum.io:storemembers");
+    backUp();
     kubernetes.kubectl("delete", "secret", "demo-peer-ca");
-    awaitAsked(state, "update :secrets");
+    awaitAsked("update :secrets");
   }
 
-  private static void backUp(LocalKubernetes kubernetes, Path state) {
+  private void backUp() {
     String spec =
         "clusterRef: {name: demo}, onDelete: Delete, " + BackupTrial.claim(kubernetes, "archive");
     kubernetes.apply("StoreBackup", "once", spec + ", ttlSecondsAfterFinished: 0");
-    awaitAsked(state, "delete kvorum.io:storebackups");
+    awaitAsked("delete kvorum.io:storebackups");
     kubernetes.apply(
         "StoreBackupSchedule",
         "daily",
         spec + ", schedule: '0 0 * * *', immediate: true, verification: {enabled: false}");
-    awaitAsked(state, "create kvorum.io:storebackups");
+    awaitAsked("create kvorum.io:storebackups");
     kubernetes.kubectl("delete", "kvbs", "daily");
-    awaitAsked(state, "delete batch:jobs");
+    awaitAsked("delete batch:jobs");
   }
 
   /// It gives up its Lease, so that a successor need not wait.
-  private static void stopTheOperator(LocalKubernetes kubernetes) {
+  private void stopTheOperator() {
     String[] holder = {
       "get", "lease/kvorum-operator", SYSTEM, "--output=jsonpath={.spec.holderIdentity}"
     };
     assertThat(kubernetes.kubectl(holder)).startsWith("kvorum-operator-");
-    kubernetes.kubectl("delete", "deployment/kvorum-operator", SYSTEM);
+    kubernetes.kubectl("scale", "deployment/kvorum-operator", SYSTEM, "--replicas=0");
     LocalKubernetes.await("the Lease is free", BOUND, () -> kubernetes.kubectl(holder).isEmpty());
   }
 
-  private static void awaitAsked(Path state, String right) {
-    LocalKubernetes.await(
-        "the operator asks to " + right, BOUND, () -> asked(state).contains(right));
+  private void awaitAsked(String right) {
+    Kubernetes.await(
+        "the operator asks to " + right,
+        BOUND,
+        () -> {
+          readNewRequests();
+          return asked.contains(right);
+        });
   }
 
-  /// Each as `verb group:resource`.
-  private static Set<String> asked(Path state) throws IOException {
-    var rights = new TreeSet<String>();
-    for (String line : Files.readAllLines(state.resolve("logs/access.log"))) {
-      if (line.startsWith(ACCOUNT) && !line.contains(REVIEWS)) {
-        rights.add(line.substring(ACCOUNT.length()));
-      }
+  private void readNewRequests() throws IOException {
+    long start = audit.getFilePointer();
+    var bytes = new byte[Math.toIntExact(audit.length() - start)];
+    audit.readFully(bytes);
+    String text = new String(bytes, StandardCharsets.ISO_8859_1);
+    int whole = text.lastIndexOf('\n') + 1;
+    audit.seek(start + whole);
+    for (String line : text.substring(0, whole).lines().toList()) {
+      note(JSON.readTree(line));
     }
-    return rights;
+  }
+
+  /// Leaves out what the operator did for other tests, and the reviews, which everybody may create.
+  private void note(JsonNode request) {
+    JsonNode object = request.path("objectRef");
+    String group = object.path("apiGroup").asText();
+    if (!request.at("/user/username").asText().equals(ACCOUNT)
+        || object.isMissingNode()
+        || group.equals("authorization.k8s.io")
+        || !List.of("", Kubernetes.OPERATOR_NAMESPACE, kubernetes.namespace())
+            .contains(object.path("namespace").asText())) {
+      return;
+    }
+    String part = object.has("subresource") ? "/" + object.path("subresource").asText() : "";
+    String resource = group + ":" + object.path("resource").asText() + part;
+    asked.add(request.path("verb").asText() + " " + resource);
+    // An apply that creates its object needs both verbs.
+    if (request.at("/responseStatus/code").asInt() == HttpURLConnection.HTTP_CREATED) {
+      asked.add("create " + resource);
+    }
   }
 
   /// The rules of the roles that are the operator's, in the same form.

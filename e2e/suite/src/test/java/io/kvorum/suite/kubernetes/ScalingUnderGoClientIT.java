@@ -1,21 +1,21 @@
 package io.kvorum.suite.kubernetes;
 
+import org.junit.jupiter.api.extension.ExtendWith;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.history.FreshKeyWriters;
 import io.kvorum.suite.history.StockGoClient;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 /// `kubectl scale` from 5 to 3 and back, while writers share one official Go client. No write takes
 /// effect twice, none is lost, and no call fails.
 @Timeout(value = 2, unit = TimeUnit.HOURS)
+@ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
 final class ScalingUnderGoClientIT {
 
@@ -39,17 +39,16 @@ final class ScalingUnderGoClientIT {
       """;
 
   @Test
-  void scaling_underLoad_writesNothingTwiceAndFailsNoCall(@TempDir Path folder) throws Exception {
-    try (var kubernetes = Kubernetes.open(folder.resolve("state"))) {
+  void scaling_underLoad_writesNothingTwiceAndFailsNoCall(Kubernetes kubernetes) throws Exception {
       kubernetes.apply(MANIFEST);
-      try (var client = new StockGoClient(awaitEndpoints(kubernetes, 5));
+      try (var client = new StockGoClient(kubernetes.awaitEndpoints("demo", 5));
           var writers = FreshKeyWriters.start(client, "fresh/", PAUSE)) {
         writers.awaitWrites(WRITES_BETWEEN);
         for (int round = 0; round < ROUNDS; round++) {
           for (int replicas : List.of(3, 5)) {
             kubernetes.kubectl("scale", "kvc/demo", "--replicas=" + replicas);
             // Only afterwards: the client must still call the members while they leave.
-            client.setEndpoints(awaitEndpoints(kubernetes, replicas));
+            client.setEndpoints(kubernetes.awaitEndpoints("demo", replicas));
             writers.awaitWrites(WRITES_BETWEEN);
           }
         }
@@ -57,16 +56,6 @@ final class ScalingUnderGoClientIT {
         System.out.printf("scale 5 to 3 to 5, %d times: %s%n", ROUNDS, tally);
         assertThat(tally.isSafe()).as("one call, one effect: %s", tally).isTrue();
         assertThat(tally.failures()).as("failed calls").isEmpty();
-      }
     }
-  }
-
-  private static List<String> awaitEndpoints(Kubernetes kubernetes, int replicas) {
-    kubernetes.awaitSettled("demo", replicas, TrialCluster.SETTLES);
-    Kubernetes.await(
-        "all Pods are ready",
-        TrialCluster.SETTLES,
-        () -> kubernetes.endpoints("demo").size() == replicas);
-    return kubernetes.endpoints("demo");
   }
 }

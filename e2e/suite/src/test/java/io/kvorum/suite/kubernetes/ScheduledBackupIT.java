@@ -1,5 +1,7 @@
 package io.kvorum.suite.kubernetes;
 
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.extension.ExtendWith;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -26,6 +28,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// A schedule fills a bucket while a client writes. Then the cluster is deleted with all its
 /// objects, and new clusters start from the bucket alone.
+@Order(3) // It waits for minutes: no run shall end with it alone.
+@ExtendWith(SharedKubernetes.class)
 @Tag("kubernetes")
 final class ScheduledBackupIT {
 
@@ -41,7 +45,7 @@ final class ScheduledBackupIT {
   private final S3Server s3;
   private final Path bucket;
   private final BackupTrial trial;
-  private final LocalKubernetes kubernetes;
+  private final Kubernetes kubernetes;
 
   /// What the deleted cluster held.
   ///
@@ -50,19 +54,19 @@ final class ScheduledBackupIT {
   private record Past(
       StoreContents.Read contents, Instant time, long atTime, long earlier, long last) {}
 
-  ScheduledBackupIT(@TempDir Path folder) throws IOException {
-    Program.needs("kubectl", "etcd", "etcdctl");
+  ScheduledBackupIT(Kubernetes kubernetes, @TempDir Path folder) throws IOException {
+    Program.needs("etcd", "etcdctl");
     this.folder = folder;
     this.s3 = new S3Server(folder.resolve("s3"));
     this.bucket = s3.createBucket("backups");
-    this.trial = new BackupTrial(folder);
-    this.kubernetes = trial.kubernetes();
+    this.trial = new BackupTrial(kubernetes);
+    this.kubernetes = kubernetes;
   }
 
   @AfterEach
   void stop() {
     try (s3) {
-      trial.close();
+      trial.deleteEverything();
     }
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.suite.kubernetes;
 
-import io.kvorum.testkit.Program;
+import io.kvorum.suite.charts.KubernetesTools;
+import java.util.Locale;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -9,17 +10,18 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
-/// One [Kubernetes] that is shared by all tests that leave it unchanged. It starts on first use and
-/// stops at the end of the run.
+/// Gives each test class its own namespace in a [Kubernetes] that classes share. There are two: one
+/// for [Disruptive] classes, and one for all others. Each starts on first use and stops at the end
+/// of the run.
 final class SharedKubernetes implements BeforeAllCallback, ParameterResolver {
 
-  /// The lock that a test holds alone if it drains nodes, and with others if it runs Pods on them.
-  static final String NODES = "nodes";
+  private static final ExtensionContext.Namespace STORE =
+      ExtensionContext.Namespace.create(SharedKubernetes.class);
 
   /// Here a missing program leaves the class out; where parameters are resolved it would fail it.
   @Override
   public void beforeAll(ExtensionContext context) {
-    Program.needs("kubectl");
+    KubernetesTools.folder();
   }
 
   @Override
@@ -29,15 +31,34 @@ final class SharedKubernetes implements BeforeAllCallback, ParameterResolver {
 
   @Override
   public Kubernetes resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    return context
-        .getRoot()
-        .getStore(ExtensionContext.Namespace.GLOBAL)
-        .computeIfAbsent(Kubernetes.class, _ -> start(), Kubernetes.class);
+    ExtensionContext ofClass =
+        context.getTestMethod().isPresent() ? outermostClass(context) : context;
+    return ofClass
+        .getStore(STORE)
+        .computeIfAbsent(Kubernetes.class, _ -> open(ofClass), Kubernetes.class);
   }
 
-  private static Kubernetes start() {
+  private static ExtensionContext outermostClass(ExtensionContext context) {
+    ExtensionContext parent = context.getParent().orElseThrow();
+    return parent.getTestClass().isPresent() ? outermostClass(parent) : context;
+  }
+
+  private static Kubernetes open(ExtensionContext context) {
+    if (Boolean.getBoolean("suite.kubernetes")) {
+      return new RealKubernetes();
+    }
+    Class<?> test = context.getRequiredTestClass();
+    String kind = test.isAnnotationPresent(Disruptive.class) ? "disruptive" : "calm";
+    return context
+        .getRoot()
+        .getStore(STORE)
+        .computeIfAbsent(kind, _ -> start(kind), LocalKubernetes.class)
+        .withNamespace(test.getSimpleName().replaceFirst("IT$", "").toLowerCase(Locale.ROOT));
+  }
+
+  private static LocalKubernetes start(String kind) {
     try {
-      return Kubernetes.open(Files.createTempDirectory("kvorum-kubernetes"));
+      return LocalKubernetes.start(Files.createTempDirectory("kvorum-" + kind), "--no-sample");
     } catch (IOException e) {
       throw new UncheckedIOException("cannot make a folder for Kubernetes", e);
     }

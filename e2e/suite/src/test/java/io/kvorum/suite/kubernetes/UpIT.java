@@ -1,5 +1,6 @@
 package io.kvorum.suite.kubernetes;
 
+import io.kvorum.suite.charts.Chart;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.history.StoreClient;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests `./kvorum up` and `down`: only one instance runs per directory, no process is left behind
-/// however it exits, and the data survives a restart.
+/// however it exits, and the data survives a restart. Helm can adopt what `up` has installed.
 @Tag("kubernetes")
 final class UpIT {
 
@@ -26,14 +27,16 @@ final class UpIT {
   @Test
   void up_survivesKill_andLeavesNothingRunning(@TempDir Path folder) throws IOException {
     Path state = folder.resolve("state");
-    try (var kubernetes = new LocalKubernetes(state, true)) {
+    try (var kubernetes = LocalKubernetes.start(state)) {
       put(kubernetes);
+      Chart.OPERATOR.install(kubernetes.kubeconfig(), "renewals: 2", "--wait");
+      Chart.CLUSTER.install(kubernetes.kubeconfig(), "{}", "--wait");
       Program.Result second = kubernetes.up().run(BOUND);
       assertThat(second.exitCode()).isEqualTo(1);
       assertThat(second.errors()).contains(" is in use by process " + kubernetes.pid() + ";");
 
       List<Long> before = kubernetes.processes();
-      assertThat(before).as("up, the operator and three members").hasSizeGreaterThanOrEqualTo(5);
+      assertThat(before).as("up, the control plane, its store, the operator and three members").hasSizeGreaterThanOrEqualTo(9);
       Program.command("kill", "-9", "" + kubernetes.pid()).run(BOUND);
       interrupted(kubernetes, before);
       assertThat(state.resolve("volumes").toFile().list()).as("the members' data").hasSize(3);
@@ -52,8 +55,10 @@ final class UpIT {
     try (Program up = kubernetes.up().start()) {
       up.awaitLine("Press Ctrl-C to stop", BOUND);
       assertThat(kubernetes.processes()).doesNotContainAnyElementsOf(left);
-      kubernetes.awaitSettled("demo", 3, BOUND);
       assertIsThere(kubernetes);
+      assertThat(kubernetes.kubectl("get", "deploy", "--all-namespaces", "-o", "yaml"))
+          .as("what Helm has set")
+          .contains("--renewals=2");
       up.signal("INT");
       assertThat(up.awaitExit(BOUND)).isEqualTo(INTERRUPTED);
     }
@@ -61,14 +66,14 @@ final class UpIT {
   }
 
   private static void put(LocalKubernetes kubernetes) {
-    try (var client = new StoreClient(kubernetes.endpoints("demo").getFirst())) {
+    try (var client = new StoreClient(kubernetes.service("demo"), BOUND)) {
       client.put("kept", "value");
     }
   }
 
   private static void assertIsThere(LocalKubernetes kubernetes) {
-    for (String endpoint : kubernetes.endpoints("demo")) {
-      try (var client = new StoreClient(endpoint)) {
+    for (String endpoint : kubernetes.awaitEndpoints("demo", 3)) {
+      try (var client = new StoreClient(endpoint, BOUND)) {
         assertThat(client.get("kept", false).getKvs(0).getValue().toStringUtf8())
             .isEqualTo("value");
       }

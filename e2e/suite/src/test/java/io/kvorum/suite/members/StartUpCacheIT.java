@@ -18,8 +18,6 @@ final class StartUpCacheIT {
   void cachesFitTheProgramsAndTheirFlags() {
     fits(Product.KVORUM.member().with("--version"));
     fits(Product.ctl().with("version"));
-    fits(Program.kvorum("operator", "--version"));
-    fits(Program.kvorum("localkube", "--version"));
   }
 
   private static void fits(Program.Launch launch) {

@@ -1,0 +1,57 @@
+package io.kvorum.localkube.kubelet;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.kvorum.localkube.json.Json;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Addresses of Pods belong to nobody else on the machine.
+final class AddressesTest {
+
+  @Test
+  void clustersSideBySide_haveSubnetsOfTheirOwn_andLeaveTestsTheirs(@TempDir Path folder) {
+    for (int seed = 0; seed < 50; seed++) {
+      try (var one = new Addresses(folder.resolve("one" + seed), new SplittableRandom(seed));
+          var other = new Addresses(folder.resolve("other" + seed), new SplittableRandom(seed))) {
+        int first = subnet(one);
+        assertThat(first).isNotEqualTo(subnet(other)).matches(net -> net < 64 || net > 191);
+      }
+    }
+  }
+
+  @Test
+  void podMadeAnew_hasAnotherAddress(@TempDir Path folder) {
+    try (var addresses = new Addresses(folder.resolve("file"), new SplittableRandom(1))) {
+      String first = addresses.ofPod(pod("a"));
+      assertThat(addresses.ofPod(pod("a"))).isEqualTo(first);
+      assertThat(addresses.ofPod(pod("b"))).isNotEqualTo(first);
+    }
+  }
+
+  @Test
+  void nextStart_hasTheSameSubnet_orSaysThatItIsTaken(@TempDir Path folder) {
+    Path file = folder.resolve("file");
+    String address;
+    try (var first = new Addresses(file, new SplittableRandom())) {
+      address = first.controlPlane();
+      assertThatThrownBy(() -> new Addresses(file, new SplittableRandom()))
+          .hasMessageContaining("another local Kubernetes has taken");
+    }
+    try (var next = new Addresses(file, new SplittableRandom())) {
+      assertThat(next.controlPlane()).isEqualTo(address);
+    }
+  }
+
+  private static JsonNode pod(String uid) {
+    return Json.parse("{\"metadata\": {\"name\": \"demo-1\", \"uid\": \"%s\"}}".formatted(uid));
+  }
+
+  private static int subnet(Addresses addresses) {
+    return Integer.parseInt(addresses.controlPlane().split("\\.", -1)[1]);
+  }
+}

@@ -1,0 +1,214 @@
+package io.kvorum.suite.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.testkit.Program;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/// The nodes of the local Kubernetes, with shell scripts as Pods.
+@ExtendWith(SharedKubernetes.class)
+@Tag("kubernetes")
+final class KubeletIT {
+
+  private static final Duration BOUND = Kubernetes.COMMAND_BOUND;
+  private static final String STATE = "/status/containerStatuses/0/state";
+  private static final String WAIT = "exec tail -f /dev/null";
+
+  private final LocalKubernetes kubernetes;
+
+  KubeletIT(LocalKubernetes kubernetes) {
+    this.kubernetes = kubernetes;
+  }
+
+  @Test
+  void pod_getsAddressVariablesAndVolumes() {
+    kubernetes.kubectl("create", "configmap", "settings", "--from-literal=greeting=hello");
+    shell(
+        "one",
+        "echo $(GREETING) $(NAME) $BYTES \"\\$$(NAME)\" 0.0.0.0; cat /config/greeting",
+        """
+        resources: {limits: {memory: 256Mi}}, volumeMounts: [{name: config, mountPath: /config}], env: [
+          {name: GREETING, valueFrom: {configMapKeyRef: {name: settings, key: greeting}}},
+          {name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}},
+          {name: BYTES, valueFrom: {resourceFieldRef: {resource: requests.memory}}}]""",
+        "volumes: [{name: config, configMap: {name: settings}}]");
+    await("one", "/status/phase", "Succeeded");
+    String address = kubernetes.pod("one").at("/status/podIP").asText();
+    assertThat(address).startsWith("127.");
+    assertThat(kubernetes.kubectl("logs", "one"))
+        .isEqualTo("hello one 268435456 $(NAME) " + address + "\nhello");
+  }
+
+  @Test
+  void logs_areFollowed_andKeptAcrossARestart() {
+    pod("talker", "containers: [%s]".formatted(container("echo first; echo pid $$$$; " + WAIT, "")));
+    await("talker", STATE, "running");
+    Kubernetes.Container first = kubernetes.container("talker");
+    assertThat(kubernetes.tryKubectl("", "logs", "talker", "--previous").errors())
+        .contains("previous terminated container \"main\" in pod \"talker\" not found");
+    try (Program follow = kubernetes.start("logs", "talker", "-f")) {
+      follow.awaitLine("pid " + first.id(), BOUND);
+      assertThat(follow.isAlive()).isTrue();
+      kubernetes.signal(first, "KILL");
+      assertThat(follow.awaitExit(BOUND)).isZero();
+    }
+    await("talker", "/status/containerStatuses/0/restartCount", "1");
+    assertThat(kubernetes.kubectl("logs", "talker", "--previous", "--tail=1"))
+        .isEqualTo("pid " + first.id() + "\n");
+  }
+
+  @Test
+  void endedContainer_isRestartedWithPauses() {
+    pod("crash", "containers: [%s]".formatted(container("exit 3", "")));
+    await("crash", STATE, "CrashLoopBackOff");
+    await("crash", "/status/containerStatuses/0/lastState/terminated/exitCode", "3");
+    kubernetes.kubectl("delete", "pod", "crash");
+  }
+
+  @Test
+  void unknownImage_isSaid() {
+    pod("odd", "containers: [{name: main, image: 'nginx:1'}]");
+    await("odd", STATE, "ImagePullBackOff");
+    awaitEvent("no image nginx:1");
+    assertThat(kubernetes.tryKubectl("", "logs", "odd").errors()).contains("is waiting to start");
+  }
+
+  @Test
+  void message_isTheEndOfTheFile_orOfTheLogAfterAFailure() {
+    String fallback = "terminationMessagePolicy: FallbackToLogsOnError";
+    shell("long", "seq 2000 > /dev/termination-log; echo log; exit 1", fallback, "");
+    shell("logged", "seq 100; exit 1", fallback, "");
+    shell("fine", "seq 100", fallback, "");
+    shell("silent", "seq 100; exit 1", "", "");
+    assertThat(message("long")).hasSize(4096).endsWith("\n2000\n");
+    assertThat(message("logged")).startsWith("21\n").endsWith("\n100\n");
+    assertThat(message("fine") + message("silent")).isEmpty();
+  }
+
+  @Test
+  void children_dieWithTheContainer() {
+    shell("parent", "tail -f /dev/null & echo $! > /dev/termination-log", "", "");
+    Path stat = Path.of("/proc", message("parent").strip(), "stat");
+    Kubernetes.await(
+        "the child is dead",
+        BOUND,
+        () -> !Files.exists(stat) || Files.readString(stat).contains(") Z "));
+  }
+
+  @Test
+  void missingSecret_holdsThePod_untilItIsThere() {
+    String variable = "env: [{name: KEY, valueFrom: {secretKeyRef: {name: keys, key: b}}}]";
+    shell("keyed", "printf $KEY > /dev/termination-log", variable, "");
+    await("keyed", STATE, "CreateContainerConfigError");
+    kubernetes.kubectl("create", "secret", "generic", "keys", "--from-literal=a=1");
+    await("keyed", STATE, "couldn't find key b in Secret kubelet/keys");
+    kubernetes.kubectl("patch", "secret", "keys", "-p", "{\"stringData\":{\"b\":\"2\"}}");
+    assertThat(message("keyed")).isEqualTo("2");
+  }
+
+  @Test
+  void claim_pinsItsPods_outlivesThem_andTakesItsFolderAlong() {
+    claim("data", "local");
+    shell("writer", "echo kept > /data/file", mount("data", false), volume("data"));
+    await("writer", "/status/phase", "Succeeded");
+    String node = kubernetes.container("writer").node();
+    kubernetes.kubectl("delete", "pod", "writer");
+    shell("reader", "cat /data/file > /dev/termination-log", mount("data", false), volume("data"));
+    assertThat(message("reader")).isEqualTo("kept\n");
+    assertThat(kubernetes.container("reader").node()).isEqualTo(node);
+
+    String volume =
+        "/api/v1/persistentvolumes/"
+            + kubernetes.kubectl("get", "pvc", "data", "-o", "jsonpath={.spec.volumeName}");
+    Path folder = Path.of(kubernetes.get(volume).at("/spec/hostPath/path").asText());
+    assertThat(folder).isNotEmptyDirectory();
+    kubernetes.kubectl("delete", "pod/reader", "pvc/data");
+    Kubernetes.await("the volume is gone", BOUND, () -> kubernetes.get(volume).isMissingNode());
+    assertThat(folder).doesNotExist();
+  }
+
+  @Test
+  void networkVolume_isAttachedToOneNodeAtATime() {
+    kubernetes.apply(
+        """
+        apiVersion: storage.k8s.io/v1
+        kind: StorageClass
+        metadata: {name: attached}
+        provisioner: kvorum.io/folders
+        """);
+    claim("disk", "attached");
+    shell("first", WAIT, mount("disk", false), volume("disk") + ", nodeName: node-1");
+    await("first", "/status/phase", "Running");
+    shell("second", "true", mount("disk", false), volume("disk") + ", nodeName: node-2");
+    awaitEvent("Multi-Attach");
+    kubernetes.kubectl("delete", "pod", "first");
+    await("second", "/status/phase", "Succeeded");
+  }
+
+  @Test
+  void readOnlyClaim_refusesWrites_whereMountNamespacesAreAllowed() {
+    String flags = "root".equals(System.getProperty("user.name")) ? "-m" : "-rm";
+    boolean enforced = Program.command("unshare", flags, "true").run(BOUND).exitCode() == 0;
+    claim("kept", "local");
+    shell("looker", "touch /kept/file 2> /dev/termination-log", mount("kept", true), volume("kept"));
+    assertThat(message("looker").contains("/kept/file")).isEqualTo(enforced);
+    await("looker", "/status/phase", enforced ? "Failed" : "Succeeded");
+  }
+
+  private void apply(String kind, String name, String spec) {
+    kubernetes.apply(
+        "apiVersion: v1\nkind: %s\nmetadata: {name: %s}\nspec: {%s}".formatted(kind, name, spec));
+  }
+
+  private void pod(String name, String spec) {
+    apply("Pod", name, spec);
+  }
+
+  /// A Pod that runs a script once.
+  private void shell(String name, String script, String ofContainer, String ofPod) {
+    pod(name, "restartPolicy: Never, containers: [%s], %s".formatted(container(script, ofContainer), ofPod));
+  }
+
+  private static String container(String script, String more) {
+    return "{name: main, image: busybox, args: [-c, '%s'], %s}".formatted(script, more);
+  }
+
+  private void claim(String name, String storageClass) {
+    apply(
+        "PersistentVolumeClaim",
+        name,
+        "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}, storageClassName: "
+            + storageClass);
+  }
+
+  private static String mount(String name, boolean readOnly) {
+    return "volumeMounts: [{name: %1$s, mountPath: /%1$s, readOnly: %2$s}]".formatted(name, readOnly);
+  }
+
+  private static String volume(String claim) {
+    return "volumes: [{name: %1$s, persistentVolumeClaim: {claimName: %1$s}}]".formatted(claim);
+  }
+
+  private void await(String pod, String pointer, String text) {
+    Kubernetes.await(
+        "%s of %s has %s".formatted(pointer, pod, text),
+        BOUND,
+        () -> kubernetes.pod(pod).at(pointer).toString().contains(text));
+  }
+
+  private void awaitEvent(String text) {
+    String events = "/api/v1/namespaces/%s/events".formatted(kubernetes.namespace());
+    Kubernetes.await(
+        "an Event has " + text, BOUND, () -> kubernetes.get(events).toString().contains(text));
+  }
+
+  private String message(String pod) {
+    await(pod, STATE, "terminated");
+    return kubernetes.pod(pod).at(STATE + "/terminated/message").asText();
+  }
+}
