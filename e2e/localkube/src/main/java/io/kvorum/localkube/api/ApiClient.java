@@ -24,6 +24,12 @@ public final class ApiClient implements AutoCloseable {
 
   private static final Duration BOUND = Duration.ofSeconds(60);
 
+  /// The API server's answer while it fills its cache of a resource, such as that of a new CRD.
+  private static final int COME_BACK_LATER = 429;
+
+  private static final int MAX_RETRIES = 120;
+  private static final Duration RETRY = Duration.ofMillis(500);
+
   /// Nothing renews a Pod's token, so it must outlast the Pod.
   private static final Duration TOKEN_LIFETIME = Duration.ofDays(365);
 
@@ -161,7 +167,12 @@ public final class ApiClient implements AutoCloseable {
 
   private <T> HttpResponse<T> send(HttpRequest.Builder request, BodyHandler<T> body) {
     try {
-      return http.send(request.build(), body);
+      HttpResponse<T> response = http.send(request.build(), body);
+      for (int retry = 0; retry < MAX_RETRIES && response.statusCode() == COME_BACK_LATER; retry++) {
+        Thread.sleep(RETRY);
+        response = http.send(request.build(), body);
+      }
+      return response;
     } catch (IOException e) {
       throw new ApiException("cannot reach " + server + "; is ./kvorum up running?", e);
     } catch (InterruptedException e) {
