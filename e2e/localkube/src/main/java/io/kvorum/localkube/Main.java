@@ -1,6 +1,5 @@
 package io.kvorum.localkube;
 
-import io.kvorum.localkube.programs.ProgramsCommand;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
@@ -9,6 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
 import io.kvorum.localkube.demo.DemoCommand;
 import io.kvorum.localkube.fault.FaultCommand;
+import io.kvorum.localkube.programs.ProgramsCommand;
 import io.kvorum.localkube.up.DownCommand;
 import io.kvorum.localkube.up.UpCommand;
 import java.util.List;
@@ -24,7 +24,13 @@ import picocli.CommandLine.ParameterException;
     description = "Run a local Kubernetes whose Pods are processes with loopback addresses.",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
-    subcommands = {UpCommand.class, DownCommand.class, DemoCommand.class, FaultCommand.class, ProgramsCommand.class})
+    subcommands = {
+      UpCommand.class,
+      DownCommand.class,
+      DemoCommand.class,
+      FaultCommand.class,
+      ProgramsCommand.class
+    })
 public final class Main {
 
   /// The commands that the launcher also offers without the prefix `localkube`.

@@ -168,7 +168,9 @@ public final class ApiClient implements AutoCloseable {
   private <T> HttpResponse<T> send(HttpRequest.Builder request, BodyHandler<T> body) {
     try {
       HttpResponse<T> response = http.send(request.build(), body);
-      for (int retry = 0; retry < MAX_RETRIES && response.statusCode() == COME_BACK_LATER; retry++) {
+      for (int retry = 0;
+          retry < MAX_RETRIES && response.statusCode() == COME_BACK_LATER;
+          retry++) {
         Thread.sleep(RETRY);
         response = http.send(request.build(), body);
       }

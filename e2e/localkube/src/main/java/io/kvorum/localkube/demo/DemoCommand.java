@@ -1,7 +1,7 @@
 package io.kvorum.localkube.demo;
 
-import io.kvorum.localkube.programs.KubernetesPrograms;
 import io.kvorum.localkube.cluster.LocalKube;
+import io.kvorum.localkube.programs.KubernetesPrograms;
 import io.kvorum.localkube.up.Installation;
 import java.io.IOException;
 import java.io.PrintWriter;

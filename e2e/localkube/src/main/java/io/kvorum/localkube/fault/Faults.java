@@ -1,11 +1,11 @@
 package io.kvorum.localkube.fault;
 
-import io.kvorum.localkube.api.ApiClient;
-import io.kvorum.localkube.cluster.StateDir;
-import io.kvorum.localkube.json.PodJson;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.localkube.api.ApiClient;
+import io.kvorum.localkube.cluster.StateDir;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.json.PodJson;
 import io.kvorum.localkube.kubelet.Nodes;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -108,7 +108,8 @@ public final class Faults implements AutoCloseable {
   private static List<Long> processes(JsonNode pod) {
     return Json.items(pod, "status", "containerStatuses").stream()
         .filter(container -> Json.has(container, "state", "running"))
-        .map(container -> Long.valueOf(Json.text(container, "containerID").replace("process://", "")))
+        .map(container ->
+            Long.valueOf(Json.text(container, "containerID").replace("process://", "")))
         .toList();
   }
 

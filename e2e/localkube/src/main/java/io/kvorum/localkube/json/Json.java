@@ -60,7 +60,10 @@ public final class Json {
   /// A reference to an object of the core group.
   public static ObjectNode reference(String kind, JsonNode object) {
     ObjectNode reference = object().put("apiVersion", "v1").put("kind", kind);
-    return reference.put("namespace", namespace(object)).put("name", name(object)).put("uid", uid(object));
+    return reference
+        .put("namespace", namespace(object))
+        .put("name", name(object))
+        .put("uid", uid(object));
   }
 
   /// The node at a path of field names, or null when any part is absent or null.

@@ -1,8 +1,8 @@
 package io.kvorum.localkube.json;
 
-import java.util.Optional;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /// Facts that are read from a Pod.
@@ -36,7 +36,8 @@ public final class PodJson {
         && Json.namespace(pod).equals(Json.namespace(service))
         && Json.has(service, "spec", "selector")
         && Json.fields(service, "spec", "selector").stream()
-            .allMatch(label -> label.getValue().equals(Json.at(pod, "metadata", "labels", label.getKey())));
+            .allMatch(label ->
+                label.getValue().equals(Json.at(pod, "metadata", "labels", label.getKey())));
   }
 
   /// The number of a port that is given by its number, or by its name in this container.

@@ -1,7 +1,7 @@
 package io.kvorum.localkube.kubelet;
 
-import io.kvorum.localkube.json.Json;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kvorum.localkube.json.Json;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /// recreated Pod gets a new address, as in Kubernetes. The API server assigns those of Services.
 ///
 /// All addresses of one state directory are in the same /16 subnet. A socket that stays bound in
-/// that subnet reserves it against other instances on the same machine. 127.64 to 127.191
-/// is never used, because this project's tests use that range.
+/// that subnet reserves it against other instances on the same machine. 127.64 to 127.191 is never
+/// used, because this project's tests use that range.
 public final class Addresses implements AutoCloseable {
 
   private static final List<Integer> SUBNETS =
@@ -55,9 +55,11 @@ public final class Addresses implements AutoCloseable {
 
   private static ServerSocket reclaim(int subnet) {
     return bind(guardOf(subnet), GUARD_PORT)
-        .orElseThrow(() -> new IllegalStateException(
-            "another local Kubernetes has taken the addresses 127." + subnet
-                + ".*; stop that one, or start anew after './kvorum down --purge'"));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "another local Kubernetes has taken the addresses 127."
+                    + subnet
+                    + ".*; stop that one, or start anew after './kvorum down --purge'"));
   }
 
   private void read() {

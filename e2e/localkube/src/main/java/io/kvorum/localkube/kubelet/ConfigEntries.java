@@ -1,8 +1,8 @@
 package io.kvorum.localkube.kubelet;
 
-import io.kvorum.localkube.api.ApiClient;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.localkube.api.ApiClient;
 import io.kvorum.localkube.json.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -21,7 +21,8 @@ final class ConfigEntries {
   static Map<String, byte[]> all(
       ContainerCommand.Place place, String resource, String name, boolean optional) {
     String namespace = Json.namespace(place.pod());
-    Optional<ObjectNode> object = place.cluster().client().get(ApiClient.path(Json.lower(resource), namespace, name));
+    Optional<ObjectNode> object =
+        place.cluster().client().get(ApiClient.path(Json.lower(resource), namespace, name));
     if (object.isEmpty()) {
       if (optional) {
         return Map.of();

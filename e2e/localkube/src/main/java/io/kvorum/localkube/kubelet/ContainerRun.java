@@ -63,7 +63,8 @@ final class ContainerRun {
   ContainerRun(JsonNode container, JsonNode before, Dependencies around) {
     this.container = container;
     this.around = around;
-    JsonNode ended = Json.at(before, Json.has(before, "state", "waiting") ? "lastState" : "state", "terminated");
+    JsonNode ended =
+        Json.at(before, Json.has(before, "state", "waiting") ? "lastState" : "state", "terminated");
     if (ended != null || Json.has(before, "state", "running")) {
       restarts = (int) Json.number(before, 0, "restartCount");
       state =

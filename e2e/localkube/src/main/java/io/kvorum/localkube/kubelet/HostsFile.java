@@ -1,8 +1,8 @@
 package io.kvorum.localkube.kubelet;
 
-import io.kvorum.localkube.json.PodJson;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.json.PodJson;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -12,8 +12,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 
-/// A hosts file for the cluster. It lists the Pods that have a hostname and a subdomain, and
-/// the Services. A headless Service resolves to its Pods.
+/// A hosts file for the cluster. It lists the Pods that have a hostname and a subdomain, and the
+/// Services. A headless Service resolves to its Pods.
 ///
 /// The file is overwritten in place, without truncating it first. Other programs have it
 /// bind-mounted over `/etc/hosts`, so they would not see a renamed file, and they must never read
@@ -58,7 +58,10 @@ final class HostsFile {
     return ServiceProxy.clusterIp(service)
         .map(List::of)
         .orElseGet(() ->
-            pods.stream().filter(pod -> PodJson.serves(pod, service)).map(addresses::ofPod).toList());
+            pods.stream()
+                .filter(pod -> PodJson.serves(pod, service))
+                .map(addresses::ofPod)
+                .toList());
   }
 
   private static void line(StringBuilder text, String address, String name, String namespace) {

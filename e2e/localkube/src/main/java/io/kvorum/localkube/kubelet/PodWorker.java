@@ -34,7 +34,8 @@ final class PodWorker {
   /// Where a container gets its service account's token. A process gets a kubeconfig instead.
   private static final String TOKEN_MOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-  private static final String SHORT_DNS_CACHE = "-Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=0";
+  private static final String SHORT_DNS_CACHE =
+      "-Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=0";
 
   /// What all workers share.
   record Site(
@@ -194,7 +195,8 @@ final class PodWorker {
   private void terminate(ObjectNode pod) {
     main.stream()
         .filter(run -> run.state() instanceof ContainerRun.Running)
-        .forEach(run -> site.cluster().event(pod, "Normal", "Killing", "Stopping container " + run.name()));
+        .forEach(run ->
+            site.cluster().event(pod, "Normal", "Killing", "Stopping container " + run.name()));
     stopAll(
         Duration.ofSeconds(
             Json.number(pod, DEFAULT_GRACE_SECONDS, "metadata", "deletionGracePeriodSeconds")));
@@ -322,7 +324,8 @@ final class PodWorker {
   }
 
   private Processes.Start launch(
-      ContainerRun run, ImageCatalogue.Image image, ContainerCommand.Place place) throws IOException {
+      ContainerRun run, ImageCatalogue.Image image, ContainerCommand.Place place)
+      throws IOException {
     ContainerCommand line = ContainerCommand.of(run.spec(), image, place);
     line.environment().putIfAbsent("HOSTNAME", name);
     Path folder = site.stateFolder().resolve("pods").resolve(uid);
@@ -348,10 +351,14 @@ final class PodWorker {
 
   private void publish(ObjectNode pod, boolean stopped) {
     var runs = new PodStatus.Runs(init, main, initDone(), stopped);
-    site.cluster().pods().updateStatus(pod, next -> {
-      if (!PodJson.isOver(next) && !lost) {
-        PodStatus.fill(next, runs, address);
-      }
-    });
+    site.cluster()
+        .pods()
+        .updateStatus(
+            pod,
+            next -> {
+              if (!PodJson.isOver(next) && !lost) {
+                PodStatus.fill(next, runs, address);
+              }
+            });
   }
 }

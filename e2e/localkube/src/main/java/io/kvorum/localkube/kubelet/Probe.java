@@ -1,8 +1,8 @@
 package io.kvorum.localkube.kubelet;
 
-import io.kvorum.localkube.json.PodJson;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.json.PodJson;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;

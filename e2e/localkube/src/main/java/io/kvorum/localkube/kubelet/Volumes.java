@@ -136,7 +136,8 @@ final class Volumes {
     ObjectNode bound =
         claim
             .flatMap(found -> cluster.volumes().get("", Json.text(found, "spec", "volumeName")))
-            .orElseThrow(() -> new Unmountable(Json.text(volume, "name"), "claim " + name + " has no volume"));
+            .orElseThrow(() ->
+                new Unmountable(Json.text(volume, "name"), "claim " + name + " has no volume"));
     String node = Json.text(pod, "spec", "nodeName");
     if (!List.of("", node).contains(Provisioner.nodeOf(bound))) {
       throw new Unmountable(Json.text(volume, "name"), "no matching NodeSelectorTerms");

@@ -43,26 +43,34 @@ record CondaDownload(Optional<Path> packageManager) implements ProgramSource {
             .formatted(VERSION, tool.getFileName()));
     Path prefix = scratch.resolve("environment");
     run(command(tool, prefix, scratch), scratch.resolve("log"));
-    for (String name : Stream.concat(KubernetesPrograms.REQUIRED.stream(), Stream.of("helm")).toList()) {
+    for (String name :
+        Stream.concat(KubernetesPrograms.REQUIRED.stream(), Stream.of("helm")).toList()) {
       Files.move(prefix.resolve("bin").resolve(name).toRealPath(), programs.resolve(name));
     }
   }
 
-  private static ProcessBuilder command(Path tool, Path prefix, Path scratch) {
+  private static ProcessBuilder command(Path tool, Path prefix, Path scratch) throws IOException {
     var words = new ArrayList<>(List.of(tool.toString(), "create", "--prefix", prefix.toString()));
     // The programs are linked statically, so they need none of the packages that they depend on.
-    words.addAll(List.of("--yes", "--quiet", "--no-deps", "--override-channels", "-c", "conda-forge"));
+    words.addAll(
+        List.of("--yes", "--quiet", "--no-deps", "--override-channels", "-c", "conda-forge"));
     words.add("kubernetes-server==" + VERSION);
     words.add("kubernetes-client==" + VERSION);
     words.add("kubernetes-helm==" + HELM_VERSION);
     var command = new ProcessBuilder(words);
-    // The user's mirrors and proxies still apply, but nothing is written to the home directory.
+    // micromamba lists every environment in ~/.conda. So it gets another home directory, with the
+    // user's settings for mirrors and proxies.
     Map<String, String> environment = command.environment();
+    for (String name : List.of(".condarc", ".mambarc", ".netrc")) {
+      Path settings = Path.of(environment.getOrDefault("HOME", "/"), name);
+      if (Files.exists(settings)) {
+        Files.createSymbolicLink(scratch.resolve(name), settings);
+      }
+    }
+    environment.put("HOME", scratch.toString());
     environment.put("MAMBA_ROOT_PREFIX", scratch.resolve("root").toString());
     environment.put("CONDA_PKGS_DIRS", scratch.resolve("packages").toString());
     environment.put("XDG_CACHE_HOME", scratch.resolve("cache").toString());
-    environment.put("CONDA_REGISTER_ENVS", "false");
-    environment.put("MAMBA_REGISTER_ENVS", "false");
     return command;
   }
 

@@ -35,7 +35,8 @@ public record KubernetesPrograms(Path folder) {
     if (!named.isEmpty()) {
       return inNamedFolder(Path.of(named).toAbsolutePath());
     }
-    String name = "kubernetes-%s-helm-%s-%s".formatted(VERSION, HELM_VERSION, releases.architecture());
+    String name =
+        "kubernetes-%s-helm-%s-%s".formatted(VERSION, HELM_VERSION, releases.architecture());
     var cache = new ProgramCache(cacheHome(environment).resolve("kvorum").resolve(name));
     var conda = CondaDownload.onPath(environment.getOrDefault("PATH", ""));
     return new KubernetesPrograms(cache.get(List.of(conda, releases), progress));

@@ -87,13 +87,13 @@ record ProgramCache(Path folder) {
 
   private static String advice(List<String> tried) {
     return """
-        cannot get the programs of Kubernetes %s. Tried:
-        %s
-        Put %s into a folder, for example from another machine, and name it:
-          export %s=FOLDER
-        Or run a cluster without Kubernetes, which needs no download:
-          ./kvorum local start\
-        """
+    cannot get the programs of Kubernetes %s. Tried:
+    %s
+    Put %s into a folder, for example from another machine, and name it:
+      export %s=FOLDER
+    Or run a cluster without Kubernetes, which needs no download:
+      ./kvorum local start\
+    """
         .formatted(
             KubernetesPrograms.VERSION,
             String.join("\n", tried),

@@ -34,7 +34,8 @@ record ReleaseDownload(String kubernetesSite, String helmSite, String architectu
 
   @Override
   public void fetch(Path programs, Path scratch, Consumer<String> progress) throws IOException {
-    String release = "%s/release/v%s/bin/linux/%s/".formatted(kubernetesSite, VERSION, architecture);
+    String release =
+        "%s/release/v%s/bin/linux/%s/".formatted(kubernetesSite, VERSION, architecture);
     List<String> names = KubernetesPrograms.REQUIRED;
     for (int i = 0; i < names.size(); i++) {
       String name = names.get(i);

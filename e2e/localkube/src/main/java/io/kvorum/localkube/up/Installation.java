@@ -1,16 +1,16 @@
 package io.kvorum.localkube.up;
 
-import io.kvorum.localkube.api.ApiClient;
-import io.kvorum.localkube.cluster.StateOption;
-import java.util.stream.Stream;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.localkube.api.ApiClient;
 import io.kvorum.localkube.cluster.LocalKube;
+import io.kvorum.localkube.cluster.StateOption;
 import io.kvorum.localkube.json.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Installs this project's operator and sample cluster in a local Kubernetes.
 public final class Installation {
@@ -47,7 +47,8 @@ public final class Installation {
   /// adopt them.
   private void apply(String source, String release, String namespace)
       throws IOException, InterruptedException {
-    kubernetes.kubectl("apply", source, "--server-side", "--force-conflicts", "--field-manager=helm");
+    kubernetes.kubectl(
+        "apply", source, "--server-side", "--force-conflicts", "--field-manager=helm");
     kubernetes.kubectl("label", source, "--overwrite", "app.kubernetes.io/managed-by=Helm");
     kubernetes.kubectl(
         "annotate",
@@ -65,7 +66,8 @@ public final class Installation {
   /// The Pods of a cluster.
   public List<ObjectNode> members(ObjectNode cluster) {
     return pods(Json.namespace(cluster))
-        .filter(pod -> Json.text(pod, "metadata", "labels", "kvorum.io/cluster").equals(Json.name(cluster)))
+        .filter(pod ->
+            Json.text(pod, "metadata", "labels", "kvorum.io/cluster").equals(Json.name(cluster)))
         .toList();
   }
 

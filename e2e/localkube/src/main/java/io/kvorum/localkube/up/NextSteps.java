@@ -1,9 +1,9 @@
 package io.kvorum.localkube.up;
 
-import java.util.Optional;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.localkube.json.Json;
 import java.util.List;
+import java.util.Optional;
 
 /// The endpoints and suggested commands that `up` prints when it is ready.
 final class NextSteps {
@@ -28,13 +28,13 @@ final class NextSteps {
   private static String commands(String cluster, String endpoint, List<ObjectNode> members) {
     return """
 
-        The Service %1$s-client is at %2$s. Try next:
-          kubectl get kvc,pods -o wide
-          ./kvorum ctl --endpoints=%2$s put greeting hello
-          kubectl scale kvc/%1$s --replicas=%3$d
-          ./kvorum localkube fault kill %4$s
-          kubectl kvorum status %1$s
-        """
+    The Service %1$s-client is at %2$s. Try next:
+      kubectl get kvc,pods -o wide
+      ./kvorum ctl --endpoints=%2$s put greeting hello
+      kubectl scale kvc/%1$s --replicas=%3$d
+      ./kvorum localkube fault kill %4$s
+      kubectl kvorum status %1$s
+    """
         .formatted(cluster, endpoint, members.size() == 5 ? 3 : 5, Json.name(members.getFirst()));
   }
 }

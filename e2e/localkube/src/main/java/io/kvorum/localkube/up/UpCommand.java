@@ -1,11 +1,11 @@
 package io.kvorum.localkube.up;
 
-import io.kvorum.localkube.programs.KubernetesPrograms;
 import io.kvorum.localkube.cluster.FolderLock;
 import io.kvorum.localkube.cluster.LocalKube;
 import io.kvorum.localkube.cluster.StateDir;
 import io.kvorum.localkube.cluster.StateOption;
 import io.kvorum.localkube.json.Json;
+import io.kvorum.localkube.programs.KubernetesPrograms;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;

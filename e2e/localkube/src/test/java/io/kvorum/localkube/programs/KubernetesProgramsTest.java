@@ -68,7 +68,8 @@ final class KubernetesProgramsTest {
   @Test
   void wholeRelease_isDownloadedOnce_alsoByConcurrentCallers() throws Exception {
     try (var callers = Executors.newVirtualThreadPerTaskExecutor()) {
-      for (var call : callers.invokeAll(Collections.<Callable<Path>>nCopies(3, () -> find().folder()))) {
+      for (var call :
+          callers.invokeAll(Collections.<Callable<Path>>nCopies(3, () -> find().folder()))) {
         assertThat(call.get()).hasParent(cache());
       }
     }
@@ -117,7 +118,8 @@ final class KubernetesProgramsTest {
 
   @Test
   void remainsOfAKilledDownload_areDeleted() throws IOException {
-    Files.createFile(Files.createDirectories(cache().resolve("partial/1/programs")).resolve("kubectl"));
+    Files.createFile(
+        Files.createDirectories(cache().resolve("partial/1/programs")).resolve("kubectl"));
 
     assertThat(find().of("kubectl")).hasContent("I am kubectl");
     assertThat(cache().resolve("partial")).doesNotExist();
@@ -155,7 +157,8 @@ final class KubernetesProgramsTest {
   }
 
   private void publish(String path, byte[] content) throws NoSuchAlgorithmException {
-    String checksum = HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));
+    String checksum =
+        HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));
     files.put(path, content);
     files.put(path + ".sha256", (checksum + "\n").getBytes(US_ASCII));
   }
@@ -168,7 +171,9 @@ final class KubernetesProgramsTest {
       exchange.sendResponseHeaders(404, -1);
     } else {
       exchange.sendResponseHeaders(200, content.length);
-      exchange.getResponseBody().write(content, 0, content.length / (cutOff.contains(path) ? 2 : 1));
+      exchange
+          .getResponseBody()
+          .write(content, 0, content.length / (cutOff.contains(path) ? 2 : 1));
       exchange.getResponseBody().flush();
     }
     exchange.close();

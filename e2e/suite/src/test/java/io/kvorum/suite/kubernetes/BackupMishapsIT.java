@@ -142,7 +142,9 @@ final class BackupMishapsIT {
       throws IOException {
     String endpoint = trial.awaitEndpoint(cluster);
     JsonNode secret =
-        kubernetes.get("/api/v1/namespaces/%s/secrets/%s-client-app".formatted(kubernetes.namespace(), cluster));
+        kubernetes.get(
+            "/api/v1/namespaces/%s/secrets/%s-client-app"
+                .formatted(kubernetes.namespace(), cluster));
     for (String key : List.of("tls.crt", "tls.key")) {
       Files.write(
           folder.resolve(key), Base64.getDecoder().decode(secret.path("data").path(key).asText()));

@@ -137,7 +137,10 @@ final class BackupTrial {
           // The Job that cleans up after a schedule has no owner, and may be created late.
           kubernetes.kubectl("delete", "jobs,pvc", "--all", "--wait=false");
           return kubernetes.kubectl("get", "kvm,kvb,jobs,pods,pvc", "-o", "name").isBlank()
-              && !kubernetes.get("/api/v1/persistentvolumes").findValuesAsText("namespace").contains(kubernetes.namespace());
+              && !kubernetes
+                  .get("/api/v1/persistentvolumes")
+                  .findValuesAsText("namespace")
+                  .contains(kubernetes.namespace());
         });
   }
 

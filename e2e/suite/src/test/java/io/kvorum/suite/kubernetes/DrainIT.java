@@ -20,7 +20,8 @@ final class DrainIT {
     for (int replicas = 1; replicas <= 2; replicas++) {
       kubernetes.applyCluster("drained", "version: 0.1.0, replicas: " + replicas);
       String value = "with " + replicas;
-      try (var client = new StoreClient(kubernetes.awaitEndpoints("drained", replicas).getFirst(), BOUND)) {
+      try (var client =
+          new StoreClient(kubernetes.awaitEndpoints("drained", replicas).getFirst(), BOUND)) {
         client.put("kept", value);
       }
       assertThat(kubernetes.kubectl("get", "kvc", "drained")).containsPattern("drained +\\w+ +0 ");
@@ -28,7 +29,8 @@ final class DrainIT {
       kubernetes.kubectl(
           "drain", node, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=50s");
       kubernetes.kubectl("uncordon", node);
-      try (var client = new StoreClient(kubernetes.awaitEndpoints("drained", replicas).getFirst(), BOUND)) {
+      try (var client =
+          new StoreClient(kubernetes.awaitEndpoints("drained", replicas).getFirst(), BOUND)) {
         assertThat(client.get("kept", false).getKvs(0).getValue().toStringUtf8()).isEqualTo(value);
       }
     }

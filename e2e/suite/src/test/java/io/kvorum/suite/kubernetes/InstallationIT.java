@@ -1,8 +1,8 @@
 package io.kvorum.suite.kubernetes;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.suite.charts.Chart;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.testkit.Program;

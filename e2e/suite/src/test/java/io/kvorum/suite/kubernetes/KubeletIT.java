@@ -35,7 +35,8 @@ final class KubeletIT {
         resources: {limits: {memory: 256Mi}}, volumeMounts: [{name: config, mountPath: /config}], env: [
           {name: GREETING, valueFrom: {configMapKeyRef: {name: settings, key: greeting}}},
           {name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}},
-          {name: BYTES, valueFrom: {resourceFieldRef: {resource: requests.memory}}}]""",
+          {name: BYTES, valueFrom: {resourceFieldRef: {resource: requests.memory}}}]\
+        """,
         "volumes: [{name: config, configMap: {name: settings}}]");
     await("one", "/status/phase", "Succeeded");
     String address = kubernetes.pod("one").at("/status/podIP").asText();
@@ -46,7 +47,9 @@ final class KubeletIT {
 
   @Test
   void logs_areFollowed_andKeptAcrossARestart() {
-    pod("talker", "containers: [%s]".formatted(container("echo first; echo pid $$$$; " + WAIT, "")));
+    pod(
+        "talker",
+        "containers: [%s]".formatted(container("echo first; echo pid $$$$; " + WAIT, "")));
     await("talker", STATE, "running");
     Kubernetes.Container first = kubernetes.container("talker");
     assertThat(kubernetes.tryKubectl("", "logs", "talker", "--previous").errors())
@@ -155,7 +158,8 @@ final class KubeletIT {
     String flags = "root".equals(System.getProperty("user.name")) ? "-m" : "-rm";
     boolean enforced = Program.command("unshare", flags, "true").run(BOUND).exitCode() == 0;
     claim("kept", "local");
-    shell("looker", "touch /kept/file 2> /dev/termination-log", mount("kept", true), volume("kept"));
+    shell(
+        "looker", "touch /kept/file 2> /dev/termination-log", mount("kept", true), volume("kept"));
     assertThat(message("looker").contains("/kept/file")).isEqualTo(enforced);
     await("looker", "/status/phase", enforced ? "Failed" : "Succeeded");
   }
@@ -171,7 +175,10 @@ final class KubeletIT {
 
   /// A Pod that runs a script once.
   private void shell(String name, String script, String ofContainer, String ofPod) {
-    pod(name, "restartPolicy: Never, containers: [%s], %s".formatted(container(script, ofContainer), ofPod));
+    pod(
+        name,
+        "restartPolicy: Never, containers: [%s], %s"
+            .formatted(container(script, ofContainer), ofPod));
   }
 
   private static String container(String script, String more) {
@@ -187,7 +194,8 @@ final class KubeletIT {
   }
 
   private static String mount(String name, boolean readOnly) {
-    return "volumeMounts: [{name: %1$s, mountPath: /%1$s, readOnly: %2$s}]".formatted(name, readOnly);
+    return "volumeMounts: [{name: %1$s, mountPath: /%1$s, readOnly: %2$s}]"
+        .formatted(name, readOnly);
   }
 
   private static String volume(String claim) {

@@ -1,9 +1,9 @@
 package io.kvorum.suite.kubernetes;
 
-import io.kvorum.suite.charts.KubernetesTools;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.kvorum.suite.charts.KubernetesTools;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Http;
 import io.kvorum.testkit.Program;
@@ -358,7 +358,8 @@ abstract class Kubernetes implements AutoCloseable {
     return endpoints(cluster);
   }
 
-  /// The `host:port` of a cluster's Service for clients. Only a local Kubernetes routes it to tests.
+  /// The `host:port` of a cluster's Service for clients. Only a local Kubernetes routes it to
+  /// tests.
   String service(String cluster) {
     String path = "/api/v1/namespaces/%s/services/%s-client".formatted(namespace(), cluster);
     return get(path).at("/spec/clusterIP").asText() + ":" + CLIENT_PORT;

@@ -1,7 +1,7 @@
 package io.kvorum.suite.kubernetes;
 
-import io.kvorum.suite.charts.KubernetesTools;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kvorum.suite.charts.KubernetesTools;
 import io.kvorum.testkit.Await;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
@@ -45,11 +45,13 @@ class LocalKubernetes extends Kubernetes {
     return kubernetes;
   }
 
-  /// This Kubernetes with a new namespace. Closing that deletes the namespace and repairs the nodes.
+  /// This Kubernetes with a new namespace. Closing that deletes the namespace and repairs the
+  /// nodes.
   LocalKubernetes withNamespace(String name) {
     kubectl("create", "namespace", name);
     // No Pod is admitted before it.
-    kubectl("wait", "--for=create", "serviceaccount/default", "--namespace=" + name, "--timeout=2m");
+    kubectl(
+        "wait", "--for=create", "serviceaccount/default", "--namespace=" + name, "--timeout=2m");
     return new LocalKubernetes(stateFolder, name) {
       @Override
       public void close() {
@@ -158,7 +160,8 @@ class LocalKubernetes extends Kubernetes {
   /// `localkube fault` on this folder, which must succeed.
   private void fault(String kind, String object) {
     mustSucceed(
-        Program.kvorum("localkube", "fault", "--state-dir", stateFolder.toString()).with("--namespace", namespace, kind, object));
+        Program.kvorum("localkube", "fault", "--state-dir", stateFolder.toString())
+            .with("--namespace", namespace, kind, object));
   }
 
   /// The process that runs it.

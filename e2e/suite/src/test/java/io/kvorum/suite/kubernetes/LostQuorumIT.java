@@ -165,7 +165,8 @@ final class LostQuorumIT {
   }
 
   private JsonNode claim(String name) {
-    return kubernetes.get("/api/v1/namespaces/%s/persistentvolumeclaims/%s".formatted(kubernetes.namespace(), name));
+    return kubernetes.get(
+        "/api/v1/namespaces/%s/persistentvolumeclaims/%s".formatted(kubernetes.namespace(), name));
   }
 
   private String plugin(String... arguments) {

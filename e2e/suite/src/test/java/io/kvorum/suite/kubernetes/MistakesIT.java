@@ -57,7 +57,8 @@ final class MistakesIT {
   /// A cluster with a key in it.
   private static void form(String name, int replicas, String storage) {
     apply(name, replicas, storage);
-    try (var client = new StoreClient(kubernetes.awaitEndpoints(name, replicas).getFirst(), BOUND)) {
+    try (var client =
+        new StoreClient(kubernetes.awaitEndpoints(name, replicas).getFirst(), BOUND)) {
       client.put("kept", name);
     }
   }
@@ -81,7 +82,8 @@ final class MistakesIT {
   // ---- what must be so
 
   private static void assertHoldsItsData(String name, int replicas) {
-    try (var client = new StoreClient(kubernetes.awaitEndpoints(name, replicas).getFirst(), BOUND)) {
+    try (var client =
+        new StoreClient(kubernetes.awaitEndpoints(name, replicas).getFirst(), BOUND)) {
       assertThat(client.get("kept", false).getKvsList())
           .extracting(row -> row.getValue().toStringUtf8())
           .containsExactly(name);
@@ -247,7 +249,8 @@ final class MistakesIT {
         () -> kubernetes.kubectl("get", "pods", "-o", "name").lines().count() == 1);
     kubernetes.kubectl("create", "quota", "small", "--hard=pods=1");
     // A quota holds once Kubernetes has counted what is in use.
-    kubernetes.kubectl("wait", "quota/small", "--for=jsonpath={.status.used.pods}=1", "--timeout=2m");
+    kubernetes.kubectl(
+        "wait", "quota/small", "--for=jsonpath={.status.used.pods}=1", "--timeout=2m");
 
     kubernetes.patch("capped", "{\"replicas\":3}");
     awaitCondition("capped", "Stalled", "exceeded quota: small");

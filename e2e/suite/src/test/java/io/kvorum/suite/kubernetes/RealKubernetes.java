@@ -1,11 +1,11 @@
 package io.kvorum.suite.kubernetes;
 
-import io.kvorum.suite.charts.KubernetesTools;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.LocalPortForward;
+import io.kvorum.suite.charts.KubernetesTools;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
 import java.net.InetAddress;

@@ -1,28 +1,28 @@
 package io.kvorum.suite.kubernetes;
 
-import java.io.RandomAccessFile;
-import java.net.HttpURLConnection;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.suite.charts.Chart;
 import io.kvorum.testkit.ProjectRoot;
 import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.net.HttpURLConnection;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// `manifests/rbac.yaml` grants exactly the permissions that the operator uses.
 ///
-/// The test makes the operator use each permission, and the API server logs its requests.
-/// A new permission needs a new scenario here.
+/// The test makes the operator use each permission, and the API server logs its requests. A new
+/// permission needs a new scenario here.
 @Disruptive
 @Tag("kubernetes")
 final class RightsIT {

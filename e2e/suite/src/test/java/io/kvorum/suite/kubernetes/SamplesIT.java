@@ -22,7 +22,14 @@ final class SamplesIT {
 
     String accepted =
         kubernetes.kubectl(
-            "apply", "--namespace=default", "--dry-run=server", "--validate=true", "-o", "name", "-f", samples.toString());
+            "apply",
+            "--namespace=default",
+            "--dry-run=server",
+            "--validate=true",
+            "-o",
+            "name",
+            "-f",
+            samples.toString());
 
     try (Stream<Path> files = Files.list(samples)) {
       assertThat(accepted.lines()).hasSameSizeAs(files.toList());

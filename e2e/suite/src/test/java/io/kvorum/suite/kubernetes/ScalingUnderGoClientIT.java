@@ -1,6 +1,5 @@
 package io.kvorum.suite.kubernetes;
 
-import org.junit.jupiter.api.extension.ExtendWith;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.suite.history.FreshKeyWriters;
@@ -11,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /// `kubectl scale` from 5 to 3 and back, while writers share one official Go client. No write takes
 /// effect twice, none is lost, and no call fails.
@@ -40,22 +40,22 @@ final class ScalingUnderGoClientIT {
 
   @Test
   void scaling_underLoad_writesNothingTwiceAndFailsNoCall(Kubernetes kubernetes) throws Exception {
-      kubernetes.apply(MANIFEST);
-      try (var client = new StockGoClient(kubernetes.awaitEndpoints("demo", 5));
-          var writers = FreshKeyWriters.start(client, "fresh/", PAUSE)) {
-        writers.awaitWrites(WRITES_BETWEEN);
-        for (int round = 0; round < ROUNDS; round++) {
-          for (int replicas : List.of(3, 5)) {
-            kubernetes.kubectl("scale", "kvc/demo", "--replicas=" + replicas);
-            // Only afterwards: the client must still call the members while they leave.
-            client.setEndpoints(kubernetes.awaitEndpoints("demo", replicas));
-            writers.awaitWrites(WRITES_BETWEEN);
-          }
+    kubernetes.apply(MANIFEST);
+    try (var client = new StockGoClient(kubernetes.awaitEndpoints("demo", 5));
+        var writers = FreshKeyWriters.start(client, "fresh/", PAUSE)) {
+      writers.awaitWrites(WRITES_BETWEEN);
+      for (int round = 0; round < ROUNDS; round++) {
+        for (int replicas : List.of(3, 5)) {
+          kubernetes.kubectl("scale", "kvc/demo", "--replicas=" + replicas);
+          // Only afterwards: the client must still call the members while they leave.
+          client.setEndpoints(kubernetes.awaitEndpoints("demo", replicas));
+          writers.awaitWrites(WRITES_BETWEEN);
         }
-        FreshKeyWriters.Tally tally = writers.finish(kubernetes.endpoints("demo").getFirst());
-        System.out.printf("scale 5 to 3 to 5, %d times: %s%n", ROUNDS, tally);
-        assertThat(tally.isSafe()).as("one call, one effect: %s", tally).isTrue();
-        assertThat(tally.failures()).as("failed calls").isEmpty();
+      }
+      FreshKeyWriters.Tally tally = writers.finish(kubernetes.endpoints("demo").getFirst());
+      System.out.printf("scale 5 to 3 to 5, %d times: %s%n", ROUNDS, tally);
+      assertThat(tally.isSafe()).as("one call, one effect: %s", tally).isTrue();
+      assertThat(tally.failures()).as("failed calls").isEmpty();
     }
   }
 }

@@ -1,8 +1,8 @@
 package io.kvorum.suite.kubernetes;
 
-import io.kvorum.suite.charts.Chart;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.suite.charts.Chart;
 import io.kvorum.suite.history.StoreClient;
 import io.kvorum.testkit.Program;
 import java.io.IOException;
@@ -36,7 +36,9 @@ final class UpIT {
       assertThat(second.errors()).contains(" is in use by process " + kubernetes.pid() + ";");
 
       List<Long> before = kubernetes.processes();
-      assertThat(before).as("up, the control plane, its store, the operator and three members").hasSizeGreaterThanOrEqualTo(9);
+      assertThat(before)
+          .as("up, the control plane, its store, the operator and three members")
+          .hasSizeGreaterThanOrEqualTo(9);
       Program.command("kill", "-9", "" + kubernetes.pid()).run(BOUND);
       interrupted(kubernetes, before);
       assertThat(state.resolve("volumes").toFile().list()).as("the members' data").hasSize(3);
