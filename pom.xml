@@ -47,7 +47,6 @@
     <awssdk.version>2.59.7</awssdk.version>
     <bouncycastle.version>1.82</bouncycastle.version>
     <bcrypt.version>0.10.2</bcrypt.version>
-    <cel.version>0.13.1</cel.version>
     <cron-utils.version>9.2.1</cron-utils.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
@@ -55,7 +54,6 @@
     <fabric8.version>7.5.2</fabric8.version>
     <grpc.version>1.85.1</grpc.version>
     <gson.version>2.14.0</gson.version>
-    <helm-java.version>0.0.21</helm-java.version>
     <jackson.version>2.20.0</jackson.version>
     <javaoperatorsdk.version>5.2.3</javaoperatorsdk.version>
     <jetcd.version>0.8.6</jetcd.version>
@@ -176,11 +174,6 @@
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.cel</groupId>
-        <artifactId>cel</artifactId>
-        <version>${cel.version}</version>
       </dependency>
       <dependency>
         <groupId>com.cronutils</groupId>

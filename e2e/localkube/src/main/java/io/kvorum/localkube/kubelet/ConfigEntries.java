@@ -2,6 +2,7 @@ package io.kvorum.localkube.kubelet;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kvorum.localkube.api.ApiClient;
 import io.kvorum.localkube.json.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -19,8 +20,9 @@ final class ConfigEntries {
   /// @param resource `configMaps` or `secrets`, in any case
   static Map<String, byte[]> all(
       ContainerCommand.Place place, String resource, String name, boolean optional) {
-    String namespace = Json.text(place.pod(), "metadata", "namespace");
-    Optional<ObjectNode> object = place.cluster().get(Json.lower(resource), namespace, name);
+    String namespace = Json.namespace(place.pod());
+    Optional<ObjectNode> object =
+        place.cluster().client().get(ApiClient.path(Json.lower(resource), namespace, name));
     if (object.isEmpty()) {
       if (optional) {
         return Map.of();

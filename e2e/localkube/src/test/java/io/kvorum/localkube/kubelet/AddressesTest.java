@@ -1,7 +1,10 @@
 package io.kvorum.localkube.kubelet;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.kvorum.localkube.json.Json;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -24,13 +27,31 @@ final class AddressesTest {
   @Test
   void podMadeAnew_hasAnotherAddress(@TempDir Path folder) {
     try (var addresses = new Addresses(folder.resolve("file"), new SplittableRandom(1))) {
-      String first = addresses.of("default", "demo-1", "a");
-      assertThat(addresses.of("default", "demo-1", "a")).isEqualTo(first);
-      assertThat(addresses.of("default", "demo-1", "b")).isNotEqualTo(first);
+      String first = addresses.ofPod(pod("a"));
+      assertThat(addresses.ofPod(pod("a"))).isEqualTo(first);
+      assertThat(addresses.ofPod(pod("b"))).isNotEqualTo(first);
     }
   }
 
+  @Test
+  void nextStart_hasTheSameSubnet_orSaysThatItIsTaken(@TempDir Path folder) {
+    Path file = folder.resolve("file");
+    String address;
+    try (var first = new Addresses(file, new SplittableRandom())) {
+      address = first.controlPlane();
+      assertThatThrownBy(() -> new Addresses(file, new SplittableRandom()))
+          .hasMessageContaining("another local Kubernetes has taken");
+    }
+    try (var next = new Addresses(file, new SplittableRandom())) {
+      assertThat(next.controlPlane()).isEqualTo(address);
+    }
+  }
+
+  private static JsonNode pod(String uid) {
+    return Json.parse("{\"metadata\": {\"name\": \"demo-1\", \"uid\": \"%s\"}}".formatted(uid));
+  }
+
   private static int subnet(Addresses addresses) {
-    return Integer.parseInt(addresses.of("default", "demo-1", "uid").split("\\.", -1)[1]);
+    return Integer.parseInt(addresses.controlPlane().split("\\.", -1)[1]);
   }
 }

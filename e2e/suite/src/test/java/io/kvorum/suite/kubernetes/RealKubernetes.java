@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.LocalPortForward;
+import io.kvorum.suite.charts.KubernetesTools;
 import io.kvorum.testkit.Program;
 import io.kvorum.testkit.ProjectRoot;
 import java.net.InetAddress;
@@ -101,7 +102,7 @@ final class RealKubernetes extends Kubernetes {
 
   private static void applyAnywhere(String manifests) {
     mustSucceed(
-        Program.command("kubectl", "apply", "--server-side", "--force-conflicts", "-f", "-"),
+        KubernetesTools.kubectl("apply", "--server-side", "--force-conflicts", "-f", "-"),
         manifests);
   }
 
@@ -113,7 +114,7 @@ final class RealKubernetes extends Kubernetes {
   @Override
   Program.Launch launch(String... arguments) {
     // Of two namespaces kubectl takes the last.
-    return Program.command("kubectl", "--namespace", namespace).with(arguments);
+    return KubernetesTools.kubectl("--namespace", namespace).with(arguments);
   }
 
   /// `kubectl port-forward` would end with the first connection that breaks.
