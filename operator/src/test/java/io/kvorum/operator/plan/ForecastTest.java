@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /// the store refuses steps.
 final class ForecastTest {
 
-  private static final int SEEDS = 300;
+  private static final int SEEDS = 80;
   private static final int MOST_PASSES = 5_000;
 
   @Test

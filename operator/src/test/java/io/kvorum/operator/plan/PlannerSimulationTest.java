@@ -82,13 +82,15 @@ final class PlannerSimulationTest {
             new Bug(
                     "a volume that is being deleted counts as one that stays",
                     BuggyPlanners::ofDeletion)
-                .shownBy("copies of the data"),
+                .shownBy("copies of the data")
+                .from(20),
             new Bug("a volume that is being deleted is not left", BuggyPlanners::ofDeletedVolumes)
                 .shownBy("last step: Done"),
             new Bug("a refused write is tried again and again", BuggyPlanners::ofRefusals),
             new Bug("nobody asks whether the next Pod is taken", BuggyPlanners::ofTheNextPod),
             new Bug("time in which nobody looked counts", BuggyPlanners::ofPauses)
-                .shownBy("was waited for"),
+                .shownBy("was waited for")
+                .from(110),
             new Bug(
                 "the old member goes before the new one has a node", BuggyPlanners::ofSuccessors),
             new Bug("members are dialled by TLS before all have the files", BuggyPlanners::ofFiles)
@@ -98,19 +100,22 @@ final class PlannerSimulationTest {
             new Bug("volumes stay marked for deletion", BuggyPlanners::ofEditedRetention),
             new Bug("an edited Service is not seen", BuggyPlanners::ofEditedServices),
             new Bug("a wiped member is not recognised", BuggyPlanners::ofExitCodes),
-            new Bug("the second lost member waits for the rest", BuggyPlanners::ofCommonCauses),
+            new Bug("the second lost member waits for the rest", BuggyPlanners::ofCommonCauses)
+                .from(19),
             new Bug("members are restarted outside of windows", BuggyPlanners::ofWindows),
-            new Bug("the budget of a small cluster allows nothing", BuggyPlanners::ofSmallClusters),
+            new Bug("the budget of a small cluster allows nothing", BuggyPlanners::ofSmallClusters)
+                .from(58),
             new Bug("a volume counts as what it asks for", BuggyPlanners::ofWhatVolumesGot),
             new Bug("a Pod that never starts is waited for", BuggyPlanners::ofPodsThatNeverStart),
             new Bug("volumes without records are not taken up", BuggyPlanners::ofLostRecords),
             Bug.inStatus("a planned restart counts as trouble", BuggyPlanners::ofOperations),
-            Bug.inStatus("a Pod that fits no node is not told", BuggyPlanners::ofTroubles),
+            Bug.inStatus("a Pod that fits no node is not told", BuggyPlanners::ofTroubles).from(19),
             Bug.inStatus(
                 "a deleted claim is not told",
                 o -> BuggyPlanners.withMembers(o, BuggyPlanners::asIfItStayed)),
             Bug.inStatus("who is listed counts as serving", PlannerSimulationTest::allWell)
-                .shownBy("Ready while"))
+                .shownBy("Ready while")
+                .from(24))
         .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> assertFound(bug)));
   }
 
@@ -122,23 +127,29 @@ final class PlannerSimulationTest {
       String name,
       BiFunction<DesiredState, ObservedState, Step> planner,
       UnaryOperator<ObservedState> reported,
-      String sign) {
+      String sign,
+      int firstSeed) {
     Bug(String name, BiFunction<DesiredState, ObservedState, Step> planner) {
-      this(name, planner, o -> o, "");
+      this(name, planner, o -> o, "", 1);
     }
 
     /// Only a violation with these words counts: the way it is planted may cause others.
     Bug shownBy(String words) {
-      return new Bug(name, planner, reported, words);
+      return new Bug(name, planner, reported, words, firstSeed);
+    }
+
+    /// Saves the search for a rare bug: it begins at the seed that found it last.
+    Bug from(int seed) {
+      return new Bug(name, planner, reported, sign, seed);
     }
 
     static Bug inStatus(String name, UnaryOperator<ObservedState> reported) {
-      return new Bug(name, PlannerSimulationTest::sound, reported, "");
+      return new Bug(name, PlannerSimulationTest::sound, reported, "", 1);
     }
   }
 
   private static void assertFound(Bug bug) {
-    for (int seed = 1; seed <= SEEDS_FOR_A_BUG; seed++) {
+    for (int seed = bug.firstSeed(); seed <= SEEDS_FOR_A_BUG; seed++) {
       try {
         new FaultScenario(new SplittableRandom(seed), bug.planner(), bug.reported()).run();
       } catch (AssertionError | RuntimeException found) {

@@ -53,11 +53,9 @@ final class ServiceProxy implements AutoCloseable {
   synchronized void update() {
     Set<Route> wanted = new HashSet<>();
     cluster.services().all().forEach(service -> wanted.addAll(routes(service)));
-    for (Route route : List.copyOf(listeners.keySet())) {
-      if (!wanted.contains(route)) {
-        listeners.remove(route).ifPresent(ServiceProxy::discard);
-      }
-    }
+    listeners.forEach((route, listener) ->
+        listener.filter(_ -> !wanted.contains(route)).ifPresent(ServiceProxy::discard));
+    listeners.keySet().retainAll(wanted);
     wanted.forEach(route -> listeners.computeIfAbsent(route, this::listen));
   }
 

@@ -129,7 +129,10 @@ final class ReplicaTest {
             all.stream()
                 .map(id ->
                     new MemberRecord(
-                        id, List.of("http://m" + id), false, MemberRecord.Attributes.UNPUBLISHED))
+                        id,
+                        List.of("http://m" + id),
+                        false,
+                        id.equals(self) ? MemberRecord.Attributes.UNPUBLISHED : attributes))
                 .toList());
     var raft =
         new Raft(
@@ -221,7 +224,7 @@ final class ReplicaTest {
   void refusal_countsOnce_forTheMessageThatItAnswers() {
     var kept = new Kept();
     Replica replica = replica(kept, 1, 2, 3);
-    replica.connected(OTHER, true);
+    replica.connected(OTHER);
     replica.receive(OTHER, heartbeat(2, 1));
     run(replica, kept);
     propose(replica, "p", 1, 0);
@@ -277,8 +280,8 @@ final class ReplicaTest {
   void whatALeaderTookWithIt_goesToTheNext() {
     var kept = new Kept();
     Replica replica = replica(kept, 1, 2, 3);
-    replica.connected(OTHER, true);
-    replica.connected(THIRD, true);
+    replica.connected(OTHER);
+    replica.connected(THIRD);
     replica.receive(OTHER, heartbeat(1, 1));
     run(replica, kept);
     propose(replica, "p", 1, 0);
@@ -295,35 +298,13 @@ final class ReplicaTest {
     assertThat(kept.forwarded).as("a later entry of the same term says nothing").hasSize(2);
   }
 
-  /// One of an earlier version may propose late what it was sent: in a later term than that of the
-  /// message, after the next leader has got it too.
-  @Test
-  void whatAnEarlierVersionTook_staysWithIt() {
-    var kept = new Kept();
-    Replica replica = replica(kept, 1, 2, 3);
-    replica.connected(OTHER, false);
-    replica.connected(THIRD, true);
-    replica.receive(OTHER, heartbeat(1, 1));
-    run(replica, kept);
-    propose(replica, "p", 1, 0);
-    run(replica, kept);
-    replica.receive(THIRD, append(2, 1));
-    run(replica, kept);
-    assertThat(kept.forwarded).hasSize(1);
-    PeerMessage.Forward only = kept.forwarded.getFirst();
-    long id = CommandCodec.requestId(only.commands().getFirst());
-    replica.receive(OTHER, new PeerMessage.NotProposed(only.sequence(), List.of(id)));
-    run(replica, kept);
-    assertThat(kept.forwarded).as("it says that it will not").hasSize(2);
-  }
-
   /// What a snapshot holds is not seen entry by entry: the command may be in it.
   @Test
   void whatASnapshotMayHold_isNotProposedAgain() {
     var kept = new Kept();
     Replica replica = replica(kept, 1, 2, 3);
-    replica.connected(OTHER, true);
-    replica.connected(THIRD, true);
+    replica.connected(OTHER);
+    replica.connected(THIRD);
     replica.receive(OTHER, heartbeat(1, 1));
     run(replica, kept);
     propose(replica, "p", 1, 0);
@@ -394,7 +375,7 @@ final class ReplicaTest {
     var kept = new Kept();
     Replica replica = replica(kept, 1, 2, 3, 4, 5);
     for (int peer = 2; peer < 2 + connected; peer++) {
-      replica.connected(new MemberId(peer), true);
+      replica.connected(new MemberId(peer));
     }
     int ticks = 0;
     while (!kept.campaigns && ticks < 2 * ELECTION_TICKS) {
@@ -416,7 +397,7 @@ final class ReplicaTest {
                 (replica, tick) -> {
                   if (tick == REQUEST_TICKS / 2) {
                     replica.disconnected(OTHER);
-                    replica.connected(OTHER, true);
+                    replica.connected(OTHER);
                   }
                 }))
         .isEqualTo(timedOut(Answer.Cause.CONNECTION_LOST));
@@ -456,8 +437,8 @@ final class ReplicaTest {
     answers.clear();
     var kept = new Kept();
     Replica replica = replica(kept, 1, 2, 3);
-    replica.connected(OTHER, true);
-    replica.connected(THIRD, true);
+    replica.connected(OTHER);
+    replica.connected(THIRD);
     if (led) {
       replica.receive(OTHER, heartbeat(1, 1));
       run(replica, kept);
