@@ -59,7 +59,8 @@ final class ImagesIT {
 
   @Test
   void store_isSmall_andSharesSystemAndJavaWithTheOperator() throws IOException {
-    assertThat(Files.size(archive("store"))).isLessThanOrEqualTo(90_000_000);
+    // RocksDB's unchanged jar has 32 MB, with native code for five kinds of processor.
+    assertThat(Files.size(archive("store"))).isLessThanOrEqualTo(140_000_000);
     assertThat(store.layers().subList(0, 2)).isEqualTo(operator.layers().subList(0, 2));
   }
 

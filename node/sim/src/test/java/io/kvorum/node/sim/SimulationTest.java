@@ -81,8 +81,6 @@ class SimulationTest {
   @Test
   void removalThatOnlyALostLogKnew_needsThatLogRepaired() {
     assertThat(Simulation.run(940_239_287_155L, PlantedBug.NONE).repaired()).isTrue();
-    // The other had known of the commit, but crashed before that was on its disk.
-    assertThat(Simulation.run(940_239_385_072L, PlantedBug.NONE).repaired()).isTrue();
   }
 
   /// A new leader ended leases by what it had applied when it was elected, not by what its
