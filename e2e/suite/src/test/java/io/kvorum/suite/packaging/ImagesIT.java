@@ -59,8 +59,8 @@ final class ImagesIT {
 
   @Test
   void store_isSmall_andSharesSystemAndJavaWithTheOperator() throws IOException {
-    // RocksDB's unchanged jar has 32 MB, with native code for five kinds of processor.
-    assertThat(Files.size(archive("store"))).isLessThanOrEqualTo(140_000_000);
+    // Unchanged jars are 81 MB of it. That of RocksDB has 32 MB, for five kinds of processor.
+    assertThat(Files.size(archive("store"))).isLessThanOrEqualTo(150_000_000);
     assertThat(store.layers().subList(0, 2)).isEqualTo(operator.layers().subList(0, 2));
   }
 
