@@ -19,12 +19,15 @@ final class DistributionTest {
 
   @BeforeEach
   void build() throws IOException {
+    // A jar holds the time of its making, so all modules get copies of one.
+    Path library = root.resolve("library-7.jar");
+    jar(library);
     for (String module : Distribution.MODULES.values()) {
       Path target = root.resolve(module).resolve("target");
       Path lib = Files.createDirectories(target.resolve("lib"));
       jar(target.resolve(module.replace('/', '-') + "-1.0.jar"));
       jar(target.resolve(module.replace('/', '-') + "-1.0-tests.jar"));
-      jar(lib.resolve("library-7.jar"));
+      Files.write(lib.resolve("library-7.jar"), Files.readAllBytes(library));
       Files.writeString(lib.resolve("native.so"), "");
     }
   }
@@ -37,7 +40,7 @@ final class DistributionTest {
         .hasContent("lib/node-server-1.0.jar:lib/library-7.jar");
     assertThat(generation.resolve("lib/native.so")).exists();
     assertThat(generation.resolve("lib/library-7.jar"))
-        .hasSameBinaryContentAs(root.resolve("node/server/target/lib/library-7.jar"));
+        .hasSameBinaryContentAs(root.resolve("library-7.jar"));
   }
 
   @Test
