@@ -80,7 +80,10 @@ class SimulationTest {
   /// The other has no quorum by all that it can know.
   @Test
   void removalThatOnlyALostLogKnew_needsThatLogRepaired() {
-    assertThat(Simulation.run(940_239_287_155L, PlantedBug.NONE).repaired()).isTrue();
+    // The steps of one seed, with the timing of another.
+    SimulationPlan steps = SimulationPlan.of(940_239_287_155L);
+    var plan = new SimulationPlan(14, steps.faultProfile(), steps.steps());
+    assertThat(Simulation.run(plan, PlantedBug.NONE).repaired()).isTrue();
   }
 
   /// A new leader ended leases by what it had applied when it was elected, not by what its
